@@ -45,7 +45,8 @@ func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
 }
 
 func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, err error) {
-	if err := (selection{ns: id}).revokeAll(ctx, d.leases, nil); err != nil {
+	allLeases := selection{ns: id}
+	if err := allLeases.revokeAll(ctx, d.leases, nil); err != nil {
 		return false, err
 	}
 	if err := d.revokeTokens(ctx, id); err != nil {
@@ -81,32 +82,37 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 func (d *NamespaceDeleter) revokeTokens(ctx context.Context, ns string) error {
 	tokens := d.tokens.At(ns)
 	for {
-		n := 0
-		err := retry(ctx, func() error {
-			tx := storage.Begin(d.store)
-			n = 0
-			for id, err := range tokens.IDs(ctx, d.store) {
-				if err != nil {
-					return err
-				}
-				if _, err := tokens.RevokeByID(ctx, tx, "", id, ""); err != nil {
-					return err
-				}
-
-				n++
-				if n == leaseBatch {
-					break
-				}
-			}
-			return tx.Commit(ctx)
+		var revoked int
+		err := retry(ctx, func() (err error) {
+			revoked, err = d.revokeTokenBatch(ctx, tokens)
+			return err
 		})
 		if err != nil {
 			return err
 		}
-		if n == 0 {
+		if revoked == 0 {
 			return nil
 		}
 	}
+}
+
+// revokeTokenBatch revokes up to leaseBatch tokens in one transaction.
+func (d *NamespaceDeleter) revokeTokenBatch(ctx context.Context, tokens *token.Records) (revoked int, err error) {
+	tx := storage.Begin(d.store)
+	for id, err := range tokens.IDs(ctx, d.store) {
+		if err != nil {
+			return 0, err
+		}
+		if _, err := tokens.RevokeByID(ctx, tx, "", id, ""); err != nil {
+			return 0, err
+		}
+
+		revoked++
+		if revoked == leaseBatch {
+			break
+		}
+	}
+	return revoked, tx.Commit(ctx)
 }
 
 // deleteBelow deletes all keys below prefix, in bounded batches.

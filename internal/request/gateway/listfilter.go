@@ -80,6 +80,7 @@ func (f *listFilter) serve(ctx context.Context, req *engine.Request) (*engine.Re
 		return resp, nil
 	}
 
+	// Decode the response twice: for its keys, and for any other field, which might reveal a hidden key.
 	encoded, err := json.Marshal(resp.Data)
 	if err != nil || resp.Raw != nil {
 		return nil, errUnfilterable

@@ -57,7 +57,8 @@ func withProgress(err error, effects *storage.Effects) error {
 
 	sealed := errors.Is(err, barrier.ErrSealed)
 	standbyWouldRepeat := sealed || errors.Is(err, storage.ErrNotLeader)
-	if !out.Committed || !standbyWouldRepeat {
+	wouldWriteTwice := out.Committed && standbyWouldRepeat
+	if !wouldWriteTwice {
 		return out
 	}
 

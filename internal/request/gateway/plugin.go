@@ -64,16 +64,18 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 func describeToPlugin(v *visit, out *engine.Request) {
 	out.Server = engine.Origin{RequestID: v.req.ID, Query: v.query(), WrapTTL: v.req.WrapTTL}
 
+	carriesToken := func(name, value string) bool {
+		isBearer := name == "Authorization" && strings.HasPrefix(strings.ToLower(value), "bearer ")
+		if name == "X-Vault-Token" || isBearer {
+			return true
+		}
+		return v.req.Token != "" && strings.Contains(value, v.req.Token)
+	}
+
 	out.Header = http.Header{}
 	for _, name := range v.Mount.Entry.Config.PassthroughRequestHeaders {
 		name = http.CanonicalHeaderKey(name)
-		values := slices.DeleteFunc(slices.Clone(v.req.Header[name]), func(value string) bool {
-			isBearer := name == "Authorization" && strings.HasPrefix(strings.ToLower(value), "bearer ")
-			if name == "X-Vault-Token" || isBearer {
-				return true
-			}
-			return v.req.Token != "" && strings.Contains(value, v.req.Token)
-		})
+		values := slices.DeleteFunc(slices.Clone(v.req.Header[name]), func(value string) bool { return carriesToken(name, value) })
 		if len(values) > 0 {
 			out.Header[name] = values
 		}
@@ -134,6 +136,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 // recordResult makes one attempt to store the lease, token or wrapped response of a plugin's result. v is a copy.
 func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Response) (*Response, error) {
 	v.Tx = storage.Begin(g.store)
+	// commitResult runs the handler. This one replays the result, so that the plugin is not called again.
 	v.handler = func(context.Context, *engine.Request) (*engine.Response, error) { return result, nil }
 	if result == nil {
 		return g.commitResult(ctx, &v)
@@ -158,7 +161,8 @@ func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Resp
 		v.Wrap.TTL = result.WrapTTL
 	}
 
-	if leased || result.Grant != nil || v.Wrap.TTL > 0 {
+	storesRecord := leased || result.Grant != nil || v.Wrap.TTL > 0
+	if storesRecord {
 		m, err := committer{g, v.Namespace, v.Mount.Entry.UUID}.mount(ctx, v.Tx)
 		moved := err == nil && m.Entry.Path != v.Mount.Entry.Path
 		if err == errNoMount || moved {
@@ -203,8 +207,8 @@ func (l *leaseIssuer) revokeUnrecorded(ctx context.Context, v *visit, result *en
 
 // nonRetryable converts the error of a request that has reached a plugin, so that nothing repeats the request.
 func nonRetryable(err error) error {
-	repeats := errors.Is(err, storage.ErrConflict) || errors.Is(err, storage.ErrNotLeader)
-	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {
+	causesRetry := errors.Is(err, storage.ErrConflict) || errors.Is(err, storage.ErrNotLeader)
+	if e, ok := err.(*engine.Error); ok && !causesRetry && e != errContended {
 		return e
 	}
 

@@ -38,9 +38,9 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	if v.Mount != nil {
 		mount = v.Mount.Entry.Path
 	}
-	role := func() string { return v.role(ctx, params) }
-	if !v.mayNameRole() {
-		role = nil
+	var role func() string
+	if v.mayNameRole() {
+		role = func() string { return v.role(ctx, params) }
 	}
 	rule := rules.Match(quota.RateLimit, v.Here.Path, mount, v.path, role)
 	if rule == nil {
@@ -73,7 +73,7 @@ func (l *rateLimits) countNamespaceError(ctx context.Context, v *visit, cause er
 	return cause
 }
 
-// client returns the key under which the request is counted, and its rate.
+// client returns the key under which the request is counted, and its rate. All requests with the key "" share one limit.
 func (l *rateLimits) client(ctx context.Context, v *visit, rule *quota.Rule) (string, float64) {
 	ip := v.req.Remote.Addr().Unmap().String()
 	if rule.GroupBy == quota.ByEntityThenIP || rule.GroupBy == quota.ByEntityThenNone {

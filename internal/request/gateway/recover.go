@@ -30,14 +30,19 @@ func refuseMistakenRecover(v *visit) error {
 		return !isID(name) && !slices.ContainsFunc(recoverFields(), func(f engine.Field) bool { return f.Name == name })
 	}
 
-	switch {
-	case len(v.ignored) == 0 || slices.ContainsFunc(v.ignored, isValue):
+	hasOnlyRecoverOptions := len(v.ignored) > 0 && !slices.ContainsFunc(v.ignored, isValue)
+	if !hasOnlyRecoverOptions {
 		return nil
-	case slices.ContainsFunc(v.ignored, isID):
-		if v.route.FreeForm { // on other routes, refuseUnsupported accepts an empty one
+	}
+
+	if slices.ContainsFunc(v.ignored, isID) {
+		if v.route.FreeForm {
 			return engine.Invalidf("a snapshot ID is not supported in the body: %s; the live data was not touched", snapshotAdvice)
 		}
-	case v.req.Query["recover_snapshot_id"] != nil || v.req.Header["X-Vault-Recover-Snapshot-Id"] != nil:
+		return nil // left to refuseUnsupported, which accepts an empty ID
+	}
+
+	if v.req.Query["recover_snapshot_id"] != nil || v.req.Header["X-Vault-Recover-Snapshot-Id"] != nil {
 		return engine.Invalidf("recover_snapshot_id is empty: give the ID of a loaded snapshot; the live data was not touched")
 	}
 	return nil
@@ -75,6 +80,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 			"To copy the role, read it from the snapshot and write it under the new name")
 	}
 
+	// Route the source path like a read request of its own.
 	here, path := v.Tree.Resolve(v.req.Namespace, v.req.Snapshot.SourcePath)
 	source := visit{Call: v.Call, req: &Request{Operation: engine.Read, Snapshot: SnapshotRef{ID: v.req.Snapshot.ID}}, path: path}
 	source.Mount = nil

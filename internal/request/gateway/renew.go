@@ -22,7 +22,8 @@ func (r *LeaseRevoker) Renew(
 		return nil, engine.Invalidf("lease is not renewable")
 	}
 
-	left := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly).Sub(now)
+	latestExpiry := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly) // Issued is rounded up by IssuedEarly nanoseconds
+	left := latestExpiry.Sub(now)
 	requested := cmp.Or(increment, time.Duration(rec.TTL)*time.Second)
 	ttl := min(requested, left)
 

@@ -106,6 +106,7 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 		return err
 	}
 
+	// Take turns with the other requests for this path.
 	path, forget := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
 	defer forget()
 	if err := acquire(ctx, path); err != nil {
@@ -116,6 +117,7 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 		return err
 	}
 
+	// Take turns with conflicting requests for other paths too. This lock is released on return, or after longestHold.
 	if err := acquire(ctx, l.common); err != nil {
 		return err
 	}
@@ -126,6 +128,7 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 		return err
 	}
 
+	// As a last resort, make new writes yield to this request.
 	starving, stop := context.WithTimeout(ctx, longestHold)
 	defer stop()
 	ended := starving.Done()

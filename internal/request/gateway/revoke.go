@@ -222,7 +222,7 @@ func (r *LeaseRevoker) deleteStaleItem(ctx context.Context, ns string, it lease.
 // attemptRevocation does the work of revokeLease, which must be its only caller.
 func (r *LeaseRevoker) attemptRevocation(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	r.awaitCreation(ctx, id)
-	if rec := r.groups.revokeLease(ctx, r, ns, id, due, how); rec != nil {
+	if rec := r.groups.revokeLease(ctx, r, ns, id, due, how); rec != nil { // otherwise, try the lease alone
 		return rec, nil
 	}
 
@@ -277,9 +277,9 @@ func (r *LeaseRevoker) revokeAndCommit(
 	return rec, err
 }
 
-// isRescheduled reports whether rec is no longer queued for the time due. A due of 0 matches any time.
+// isRescheduled reports whether rec is no longer queued for the time due.
 func isRescheduled(rec *lease.Lease, due int64) bool {
-	return due != 0 && rec.Due != due
+	return due != dueOnRequest && rec.Due != due
 }
 
 // commitFailure records that the engine failed to revoke the lease id, and returns the error to report.
@@ -294,7 +294,7 @@ func (r *LeaseRevoker) commitFailure(ctx context.Context, book *lease.Book, id s
 		return nil, nil
 	}
 
-	if due == 0 { // a client's request
+	if due == dueOnRequest {
 		err = book.RequestFailed(tx, rec, cause)
 	} else {
 		err = book.RecordFailure(tx, rec, cause)

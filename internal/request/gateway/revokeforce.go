@@ -37,7 +37,7 @@ func (p *progress) removeFailed(ctx context.Context) ([]string, error) {
 	p.pending = slices.DeleteFunc(p.pending, func(id string) bool { return f.dropped[id] != "" })
 
 	updateErr := p.update(context.WithoutCancel(ctx))
-	if err == nil {
+	if err == nil { // report the first error
 		err = updateErr
 	}
 	if err != nil && ctx.Err() != nil {
@@ -117,7 +117,8 @@ func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
 	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
 		rec, err := f.revoker.revokeDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
-		if err == nil || time.Since(start) < promptRefusal {
+		systemResponded := err == nil || time.Since(start) < promptRefusal
+		if systemResponded {
 			hung.Reset(hungLimit)
 		}
 
@@ -156,7 +157,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 		return err
 	}
 
-	time.AfterFunc(2*waitLimit, forget)
+	time.AfterFunc(2*waitLimit, forget) // by then, no request still waits for the lease
 	if errors.Is(err, storage.ErrUnknownOutcome) {
 		f.revoker.logger.Warn("may have removed a lease by force; its credentials may still work", "lease_id", id, "error", cause)
 	}

@@ -19,7 +19,7 @@ type groupCommit struct {
 type groupMember struct {
 	ctx  context.Context
 	id   string
-	due  int64 // 0: any
+	due  int64 // may be dueOnRequest
 	how  lease.Revocation
 	done chan *lease.Lease
 }
@@ -54,6 +54,7 @@ func (g *groupCommit) revokeLease(ctx context.Context, r *LeaseRevoker, ns, id s
 	return <-member.done
 }
 
+// run commits the mount's waiting members, group by group. If a group fails, its members receive nil from their closed channels.
 func (g *groupCommit) run(r *LeaseRevoker, ns, mount string) {
 	for group := g.next(mount); len(group) > 0; group = g.next(mount) {
 		var revoked []*lease.Lease
@@ -72,6 +73,7 @@ func (g *groupCommit) run(r *LeaseRevoker, ns, mount string) {
 	}
 }
 
+// next dequeues up to leaseBatch members. If there are none, it deletes the mount's key, so the next member starts a new run.
 func (g *groupCommit) next(mount string) []*groupMember {
 	g.mu.Lock()
 	defer g.mu.Unlock()

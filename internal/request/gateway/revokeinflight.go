@@ -13,7 +13,10 @@ type attemptResult struct {
 	err  error
 }
 
-// revokeLease revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
+// dueOnRequest is the due time of a revocation that a client requested. It matches a lease that is queued for any time.
+const dueOnRequest = 0
+
+// revokeLease revokes the lease id and returns its record. due is the time of the lease's queue item, or dueOnRequest.
 // The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, it records
 // the error and returns it.
 //
@@ -32,7 +35,7 @@ func (r *LeaseRevoker) revokeLease(ctx context.Context, ns, id string, due int64
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
-		if due == 0 && other.rec != nil { // without a record, that attempt says nothing about the lease
+		if due == dueOnRequest && other.rec != nil { // without a record, that attempt says nothing about the lease
 			return other.rec, other.err
 		}
 	}
@@ -60,7 +63,7 @@ func (r *LeaseRevoker) revokeDetached(ctx context.Context, ns, id string, how le
 		defer close(result.done)
 		ctx, cancel := r.untilStopped(context.WithoutCancel(ctx))
 		defer cancel()
-		result.rec, result.err = r.revokeLease(ctx, ns, id, 0, how)
+		result.rec, result.err = r.revokeLease(ctx, ns, id, dueOnRequest, how)
 	})
 	r.mu.Unlock()
 

@@ -41,7 +41,7 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	if err != nil {
 		return err
 	}
-	if last != "" {
+	if last != "" { // the batch was full, so more may be left
 		lease.Open(ns).QueueRevocation(tx, underPrefix.prefix)
 	}
 	return nil
@@ -123,7 +123,8 @@ func (s selection) revokeBatch(ctx context.Context, r *LeaseRevoker, tx *storage
 
 		last = id
 		n++
-		if currentPath != "" && strings.HasPrefix(id, currentPath) {
+		atCurrentPath := currentPath != "" && strings.HasPrefix(id, currentPath)
+		if atCurrentPath {
 			continue
 		}
 
@@ -167,7 +168,7 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 		return false, nil
 	}
 
-	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
+	// Skip what was issued after the request. The time alone does not prove that, because the nodes' clocks differ.
 	newer, err := lease.Open(s.ns).WrittenSince(ctx, r.store, id, *s.request)
 	if err != nil {
 		return true, err

@@ -63,6 +63,7 @@ func (p *progress) update(ctx context.Context) error {
 		}
 	}
 
+	allQueued := request.Version == 0 // until then, a lease's error may predate the request
 	var pending []string
 	var failed, dropped []failure
 	for _, id := range p.remaining() {
@@ -72,11 +73,11 @@ func (p *progress) update(ctx context.Context) error {
 		}
 
 		switch {
-		case rec != nil && rec.Error != "" && request.Version == 0: // until all are queued, an error may predate the request
+		case rec != nil && rec.Error != "" && allQueued:
 			failed = append(failed, failure{id, rec.Error})
 		case rec != nil || tok != "":
 			pending = append(pending, id)
-		default:
+		default: // it is gone: revoked, or removed by force
 			if cause, ok := p.revoker.abandoned.cause(id); ok {
 				dropped = append(dropped, failure{id, cause})
 			}
@@ -121,7 +122,8 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 		}
 
 		p.revoker.wake()
-		timing.Sleep(ctx, pause+4*time.Since(start)) // polling many leases must not slow their revocation
+		pollTime := time.Since(start)
+		timing.Sleep(ctx, pause+4*pollTime) // poll at most a fifth of the time, so that it does not slow the revocations
 	}
 }
 

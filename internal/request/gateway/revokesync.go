@@ -85,7 +85,8 @@ func (p *progress) awaitPrefix(ctx context.Context) ([]string, error) {
 	ctx, cancel := p.limitWait(ctx)
 	defer cancel()
 	if !p.forced {
-		return nil, p.result(p.await(ctx, waitLimit))
+		err := p.await(ctx, waitLimit)
+		return nil, p.result(err)
 	}
 
 	if err := p.await(ctx, forceStallLimit); err != nil && !errors.Is(err, errStalled) {

@@ -127,18 +127,22 @@ func (s *scheduler) scanNew(ctx context.Context, q *activeQueue) {
 	previous := q.scanned
 	q.scanned = time.Now()
 
+	isFirstScan := previous.IsZero()
 	after := ""
-	if !previous.IsZero() {
+	if !isFirstScan {
 		after = lease.DueKey(previous.Add(-commitLag).Unix(), q.Kind, "")
 	}
-	s.scan(ctx, q, after, func(*workerPool) bool { return false })
+	neverStop := func(*workerPool) bool { return false }
+	s.scan(ctx, q, after, neverStop)
 
-	if !previous.IsZero() && previous.Unix() != q.scanned.Unix() {
-		n := 0
-		q.recheck = s.scan(ctx, q, q.recheck, func(*workerPool) bool {
-			n++
-			return n == queuePage
-		})
+	isNewSecond := previous.Unix() != q.scanned.Unix()
+	if !isFirstScan && isNewSecond {
+		rechecked := 0
+		stopAfterPage := func(*workerPool) bool {
+			rechecked++
+			return rechecked == queuePage
+		}
+		q.recheck = s.scan(ctx, q, q.recheck, stopAfterPage)
 	}
 }
 
@@ -185,7 +189,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 		q.pools[system] = p
 	}
 	if p.overflowed || len(p.pending) == queuePage { // new items must not overtake those left in storage
-		if !p.overflowed || after < p.resume {
+		if !p.overflowed || after < p.resume { // resume at the earliest item that was left in storage
 			p.overflowed, p.resume = true, after
 		}
 		return p
@@ -200,6 +204,7 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 	return nil
 }
 
+// runWorker runs the pool's items until none is left. It holds s.mu, except while it scans or runs an item.
 func (s *scheduler) runWorker(ctx context.Context, q *activeQueue, p *workerPool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

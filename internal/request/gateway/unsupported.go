@@ -104,7 +104,9 @@ func refuseUnsupported(v *visit) error {
 
 		for _, name := range p.names {
 			given := slices.Contains(v.ignored, name) || v.query()[name] != nil
-			if !given || slices.ContainsFunc(v.route.Fields, func(f engine.Field) bool { return f.Name == name }) {
+			isDeclaration := func(f engine.Field) bool { return f.Name == name }
+			isIgnored := given && !slices.ContainsFunc(v.route.Fields, isDeclaration)
+			if !isIgnored {
 				continue
 			}
 
