@@ -87,7 +87,9 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	return s.result(e, s.unpackEntry(e, r))
+
+	err = s.unpackEntry(e, r)
+	return s.result(e, err)
 }
 
 // Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, the status is Loading.
@@ -161,7 +163,7 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.current != e {
+	if s.current != e { // checked before err, which the unload may have caused
 		return engine.Invalidf("the snapshot did not finish loading, because it was unloaded or the active node changed: " +
 			"load the snapshot again")
 	}

@@ -75,7 +75,7 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 	if err != nil {
 		return nil, err
 	}
-	if e == nil || e.ID != id {
+	if e == nil || e.ID != id { // the ID differs if the entity was merged into another
 		return nil, engine.Invalidf("invalid entity_id: there is no entity %q", id)
 	}
 	return e, nil

@@ -75,20 +75,20 @@ func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *ba
 func (r *importRun) importBrowserSetting(
 	ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool,
 ) error {
-	switch {
-	case ns.moved:
+	if ns.moved {
 		r.report.AddLoss(apiPath, reasonClusterWide)
-	case invalid != nil:
-		r.report.AddLoss(apiPath, "not imported: "+invalid.Error())
-	default:
-		return w.runInBatch(ctx, func(tx *storage.Tx) error {
-			return browser.Change(ctx, tx, func(s *browser.Settings) {
-				applied := set(s)
-				if !applied {
-					r.report.AddLoss(apiPath, reasonAlreadySet)
-				}
-			})
-		})
+		return nil
 	}
-	return nil
+	if invalid != nil {
+		r.report.AddLoss(apiPath, "not imported: "+invalid.Error())
+		return nil
+	}
+
+	setOrReport := func(s *browser.Settings) {
+		applied := set(s)
+		if !applied {
+			r.report.AddLoss(apiPath, reasonAlreadySet)
+		}
+	}
+	return w.runInBatch(ctx, func(tx *storage.Tx) error { return browser.Change(ctx, tx, setOrReport) })
 }

@@ -130,7 +130,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 		return engine.Invalidf("a token in the export is malformed")
 	}
 
-	if t.Parent != "" && !strings.Contains(t.Parent, ".") {
+	if t.Parent != "" && !strings.Contains(t.Parent, ".") { // a parent in the same namespace is stored without the suffix
 		t.Parent += "." + nsID
 	}
 	p.parents[t.ID+"."+nsID] = t.Parent

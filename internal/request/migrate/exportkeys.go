@@ -160,23 +160,23 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 // imported. It also counts tokens and roles for the report.
 func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	kind, id, _ := strings.Cut(name, "/")
-	switch {
-	case kind == "role":
+	switch kind {
+	case "role":
 		p.report.Counts["token roles"]++
 		return true
-	case kind == "id" && p.isTokenDropped(id, nsID):
-		p.droppedTokens++
-		return false
-	case nsID == namespace.RootID:
-		return false
-	case kind == "id":
+	case "id":
+		if p.isTokenDropped(id, nsID) {
+			p.droppedTokens++
+			return false
+		}
 		p.report.Counts["tokens"]++
-	case kind == "accessor":
+		return true
+	case "accessor":
 		return !p.isTokenDropped(string(value), nsID)
-	case kind == "wrap":
+	case "wrap":
 		return !p.isTokenDropped(id, nsID)
 	}
-	return true
+	return nsID != namespace.RootID
 }
 
 func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, id, name, text string) error {
@@ -195,7 +195,8 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	if len(value) == 0 {
-		tokenID, _, _ := strings.Cut(leaseID[strings.LastIndexByte(leaseID, '/')+1:], ".")
+		lastSegment := leaseID[strings.LastIndexByte(leaseID, '/')+1:] // h<token ID>, or h<token ID>.<namespace>
+		tokenID, _, _ := strings.Cut(lastSegment, ".")
 		if p.isTokenDropped(strings.TrimPrefix(tokenID, "h"), nsID) {
 			return nil
 		}
@@ -227,29 +228,24 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 		return engine.Invalidf("the record %q in the export is malformed", "lease/due/"+key)
 	}
 
-	kind, item := parts[0], parts[2]
-	if name, rest, ok := strings.Cut(kind, ":"); ok { // secret:<uuid>:<namespace> and work:<uuid>:<namespace>
-		uuid, nsID, _ := strings.Cut(rest, ":")
-		if mapped, ok := p.builtinUUIDs[uuid]; ok {
-			uuid = mapped
-		} else if p.mounts[uuid] == nil {
-			if name == "secret" {
-				p.report.Alert(item, "nothing will revoke this lease, because the old cluster was removing its mount. "+
-					"Revoke the credential yourself")
-			}
-			return nil
-		}
+	kind, item, keep := p.convertDueEntry(parts[0], parts[2])
+	if !keep {
+		return nil
+	}
+	return w.put(ctx, lease.DueKey(dueTime, kind, item), nil)
+}
 
-		id, suffix := p.mapNamespace(nsID)
-		kind = name + ":" + uuid + ":" + id
-		if name == "secret" {
-			item += suffix
-		}
-	} else if kind == "token" {
-		if tokenID, nsID := lease.Split(item); p.isTokenDropped(tokenID, nsID) {
-			return nil
-		}
-	} else if nsID, rest, ok := strings.Cut(item, "/"); ok { // <namespace>/<uuid>/<engine-specific key>
+// convertDueEntry gives an entry of lease/due/ this cluster's IDs. keep is false if its mount or token is not imported.
+func (p *exportImporter) convertDueEntry(kind, item string) (newKind, newItem string, keep bool) {
+	if strings.Contains(kind, ":") {
+		return p.convertMountQueueEntry(kind, item)
+	}
+	if kind == "token" {
+		tokenID, nsID := lease.Split(item)
+		return kind, item, !p.isTokenDropped(tokenID, nsID)
+	}
+
+	if nsID, rest, ok := strings.Cut(item, "/"); ok { // <namespace>/<uuid>/<engine-specific key>
 		id, _ := p.mapNamespace(nsID)
 		uuid, engineKey, _ := strings.Cut(rest, "/")
 		if mapped, ok := p.builtinUUIDs[uuid]; ok {
@@ -257,6 +253,28 @@ func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key s
 		}
 		item = id + "/" + uuid + "/" + engineKey
 	}
+	return kind, item, true
+}
 
-	return w.put(ctx, lease.DueKey(dueTime, kind, item), nil)
+// convertMountQueueEntry is convertDueEntry for the kinds secret:<uuid>:<namespace> and work:<uuid>:<namespace>.
+func (p *exportImporter) convertMountQueueEntry(kind, item string) (newKind, newItem string, keep bool) {
+	queue, rest, _ := strings.Cut(kind, ":")
+	uuid, nsID, _ := strings.Cut(rest, ":")
+	isLease := queue == "secret"
+
+	if mapped, ok := p.builtinUUIDs[uuid]; ok {
+		uuid = mapped
+	} else if p.mounts[uuid] == nil {
+		if isLease {
+			p.report.Alert(item, "nothing will revoke this lease, because the old cluster was removing its mount. "+
+				"Revoke the credential yourself")
+		}
+		return "", "", false
+	}
+
+	id, leaseSuffix := p.mapNamespace(nsID)
+	if isLease {
+		item += leaseSuffix
+	}
+	return queue + ":" + uuid + ":" + id, item, true
 }

@@ -91,10 +91,11 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 
 // readLocalAliases returns the aliases on local mounts, keyed by entity ID.
 func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, error) {
+	const aliasField = 1
 	all := map[string][]identity.Alias{}
-	return all, r.eachPackedItem(typeLocalAliases, buckets, func(entity string, message []byte) error {
+	err := r.eachPackedItem(typeLocalAliases, buckets, func(entity string, message []byte) error {
 		return takeover.EachField(message, func(f takeover.Field) error {
-			if f.ID != 1 {
+			if f.ID != aliasField {
 				return nil
 			}
 			a, err := readAlias(f.Bytes)
@@ -102,6 +103,7 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 			return err
 		})
 	})
+	return all, err
 }
 
 // importEntity stores e. If this server does not accept e's name, the entity is renamed. A renamed entity is also disabled,
@@ -199,33 +201,33 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 
 // eachPackedItem visits each item in the buckets below prefix. All items must have the type typeURL.
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
-	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
-		return takeover.EachField(bucket, func(f takeover.Field) error {
-			if f.ID != 2 && f.ID != 3 { // field 2 lists the items; newer servers use a map in field 3
-				return nil
-			}
-			id, packed, err := readPair(f.Bytes)
-			if err != nil {
-				return err
-			}
-			if packed == nil {
-				return nil
-			}
+	visitField := func(f takeover.Field) error {
+		if f.ID != 2 && f.ID != 3 { // field 2 lists the items; newer servers use a map in field 3
+			return nil
+		}
+		id, packed, err := readPair(f.Bytes)
+		if err != nil {
+			return err
+		}
+		if packed == nil {
+			return nil
+		}
 
-			name, message, err := readPair(packed)
-			if err != nil {
-				return err
-			}
-			if typeURL == typeLocalAliases && string(name) == typeEntity {
-				return nil // a replica keeps copies of entities among its local aliases
-			}
-			if string(name) != typeURL {
-				return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. "+
-					"Skipping the record might remove an access restriction", name)
-			}
-			return visit(string(id), message)
-		})
-	})
+		itemType, message, err := readPair(packed)
+		if err != nil {
+			return err
+		}
+		if typeURL == typeLocalAliases && string(itemType) == typeEntity {
+			return nil // a replica keeps copies of entities among its local aliases
+		}
+		if string(itemType) != typeURL {
+			return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. "+
+				"Skipping the record might remove an access restriction", itemType)
+		}
+		return visit(string(id), message)
+	}
+
+	return r.eachRecord(prefix, func(_ string, bucket []byte) error { return takeover.EachField(bucket, visitField) })
 }
 
 // readPair returns fields 1 and 2 of a Protocol Buffers message.

@@ -91,13 +91,13 @@ func (r *importRun) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease,
 func (r *importRun) bindToToken(
 	ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys,
 ) (err error) {
-	if parent, expires, ok := keys.BatchParent(raw); ok {
+	if parent, expires, ok := keys.BatchParent(raw); ok { // a batch token is not stored, so its parent owns the lease
 		raw = parent
 		capExpiry(l, expires)
 	}
 
 	switch node := r.tokenTree[r.tokenKey(raw)]; {
-	case node == nil:
+	case node == nil: // the snapshot has no such token, so the lease gets no owner
 	case node.state == tokenRevoked:
 		capExpiry(l, time.Now().Unix())
 	case node.state == tokenWithheld:
@@ -122,6 +122,7 @@ func capExpiry(l *lease.Lease, limit int64) {
 	}
 }
 
+// findMount returns the mount whose path is the longest prefix of path, or nil.
 func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
 		if e, ok := ns.table.Find(path[:end] + "/"); ok {

@@ -125,7 +125,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 		return false, nil
 	}
 	for _, err := range r.snapshot.ListKeys(m.storagePrefix(ns)) {
-		return false, err
+		return false, err // one key is enough to show that it is used
 	}
 	return true, nil
 }

@@ -158,7 +158,8 @@ func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error
 	if _, err := r.readJSON(key, &old); err != nil {
 		return nil, err
 	}
-	if old.Signs == nil && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
+	neverUsed := old.Signs == nil
+	if neverUsed && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
 		return nil, nil
 	}
 
@@ -176,7 +177,7 @@ func (r *importRun) readSigningKey(key, identityPrefix string) (*oidc.Key, error
 	if k.Next, err = convertOrGenerateKeyPair(old.Next, old.Algorithm); err != nil {
 		return nil, err
 	}
-	if old.Signs == nil {
+	if neverUsed {
 		k.NextRotation = time.Now().Unix() + k.RotationPeriod
 	}
 

@@ -108,11 +108,11 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 	t.NumUses = stricterLimit(t.NumUses, t.LegacyNumUses)
 	t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, t.LegacyExplicitMaxTTL)
 
-	id := path.Join(t.Path, t.name)
-	if ns.adopted != nil {
-		id += "." + ns.id
+	leaseID := path.Join(t.Path, t.name)
+	if ns.adopted != nil { // outside the old root namespace, a lease ID ends with its namespace
+		leaseID += "." + ns.id
 	}
-	t.leased, err = r.readJSON(ns.prefix+"sys/expire/id/"+id, &t.lease)
+	t.leased, err = r.readJSON(ns.prefix+"sys/expire/id/"+leaseID, &t.lease)
 	return t, err
 }
 
@@ -130,8 +130,9 @@ func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:
 		return true
-	case !t.leased: // every token needs a lease, except a root token without a TTL
-		return t.TTL != 0 || !slices.Equal(t.Policies, []string{"root"})
+	case !t.leased:
+		needsNoLease := t.TTL == 0 && slices.Equal(t.Policies, []string{"root"})
+		return !needsNoLease
 	}
 	return !t.lease.Expires.IsZero() && !now.Before(t.lease.Expires)
 }

@@ -43,7 +43,7 @@ func (r *importRun) plan(ctx context.Context) error {
 // openNamespace opens the mount table, identity store and token store that ns is imported into.
 func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err error) {
 	ns.issuers = map[string]string{}
-	if ns.adopted == nil {
+	if ns.adopted == nil { // the old root namespace
 		if err := r.openDestination(ctx, ns); err != nil {
 			return err
 		}

@@ -76,7 +76,7 @@ func (r *importRun) reportQuotas() error {
 
 // importQuotas imports the cluster's quotas, which are stored in the root namespace.
 func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
-	if ns.adopted != nil {
+	if ns.adopted != nil { // not the old root namespace
 		return nil
 	}
 	if ns.moved {
@@ -131,17 +131,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		}
 
 		for _, q := range all {
-			sameName := func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }
-			conflicting := q.Name
-			if !slices.ContainsFunc(rules.All, sameName) {
-				conflicting = rules.Put(q)
-			}
-			if conflicting != "" {
-				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name,
-					"not imported: this cluster's quota "+conflicting+" has the same name or path, and stays in effect")
-				continue
-			}
-			r.report.Counts["quotas"]++
+			r.addQuota(rules, q)
 		}
 		return nil
 	})
@@ -149,4 +139,20 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		return err
 	}
 	return tx.Commit(ctx)
+}
+
+// addQuota adds q to rules, or reports it as lost if an existing quota has its name or path.
+func (r *importRun) addQuota(rules *quota.Rules, q quota.Rule) {
+	var conflicting string
+	if slices.ContainsFunc(rules.All, func(existing quota.Rule) bool { return existing.Type == q.Type && existing.Name == q.Name }) {
+		conflicting = q.Name
+	} else {
+		conflicting = rules.Put(q)
+	}
+	if conflicting != "" {
+		r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name,
+			"not imported: this cluster's quota "+conflicting+" has the same name or path, and stays in effect")
+		return
+	}
+	r.report.Counts["quotas"]++
 }

@@ -32,10 +32,10 @@ type source struct {
 }
 
 type oldNamespace struct {
-	id, path string // "root" and "", or "a1b2C3" and "team/"
-	prefix   string // storage prefix: "", or "namespaces/<uuid>/"
-	adopted  *namespace.Adopted
-	moved    bool // true if this is the old root namespace and the destination is not the root namespace
+	id, path string             // "root" and "", or "a1b2C3" and "team/"
+	prefix   string             // storage prefix: "", or "namespaces/<uuid>/"
+	adopted  *namespace.Adopted // nil for the old root namespace
+	moved    bool               // true if this is the old root namespace and the destination is not the root namespace
 	mounts   []*oldMount
 	table    mount.Table // the mount table after the import
 
@@ -360,7 +360,8 @@ func (r *source) readTable(ns *oldNamespace, key string) error {
 			m.Path += "/"
 		}
 		if m.Table == "" {
-			m.Table = strings.TrimPrefix(key[strings.LastIndexByte(key, '/')+1:], "local-")
+			tableName := key[strings.LastIndexByte(key, '/')+1:] // such as "auth" or "local-auth"
+			m.Table = strings.TrimPrefix(tableName, "local-")
 		}
 		owner.mounts = append(owner.mounts, m)
 	}

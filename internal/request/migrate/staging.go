@@ -108,7 +108,7 @@ func explainError(err error, dest *destination) error {
 // requireEmpty reports whether the cluster has no key below prefix. If the check passes, r.commit repeats it later.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
-		return false, err
+		return false, err // there is a key, or the scan failed
 	}
 
 	if r.staging != nil {

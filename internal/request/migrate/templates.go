@@ -30,8 +30,10 @@ func (r *importRun) checkTemplates(ctx context.Context, ns *oldNamespace) error 
 			return err
 		}
 
+		grantsAccess := func(rule policy.Rule) bool { return rule.Capabilities&policy.Deny == 0 }
 		for _, p := range ns.policies.templated {
-			if slices.ContainsFunc(p.Fill(caller.Value).Limits, func(rule policy.Rule) bool { return rule.Capabilities&policy.Deny == 0 }) {
+			rulesWithRefusedValue := p.Fill(caller.Value).Limits
+			if slices.ContainsFunc(rulesWithRefusedValue, grantsAccess) {
 				affected[p.Name]++
 				example[p.Name] = caller.Entity.Name
 			}

@@ -124,6 +124,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	}
 	redirectWith := func(params url.Values) string { return in.redirectURL(issuer, params) }
 
+	// From here on, the first OAuth error is sent to the redirect URI.
 	oauthErr := in.validate(app)
 	var user *identity.Caller
 	if oauthErr == nil {
@@ -166,7 +167,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err := storage.PutJSON(req.Storage, codePrefix+hashSecret(code), rec); err != nil {
 		return nil, err
 	}
-	req.Due.Add(expires+1, codePrefix+hashSecret(code))
+	req.Due.Add(expires+1, codePrefix+hashSecret(code)) // deletes the code after its last valid second
 
 	return okResponse(authorized{code, in.State, redirectWith(url.Values{"code": {code}})})
 }

@@ -110,7 +110,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	if _, err := storage.GetJSON(ctx, req.Storage, codeKey, stored); err != nil {
 		return nil, err
 	}
-	if stored.ClientID != app.ID || stored.Provider != req.Data.String("name") {
+	if stored.ClientID != app.ID || stored.Provider != req.Data.String("name") { // also true for an unknown code
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
 	if stored.Used { // a reused code may have been stolen, so revoke the access token issued for it (RFC 6749, 4.1.2)
@@ -118,7 +118,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
 
-	stored.Used = true
+	stored.Used = true // a refused exchange uses up the code too
 	allowed, err := stored.revalidate(ctx, c, req)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (stored *authCode) matches(app *client, in *tokenRequest) bool {
 		return false
 	}
 
-	proof := ""
+	proof := "" // matches only a code that was issued without PKCE
 	if in.Verifier != "" {
 		proof = hashSecret(in.Verifier)
 	}

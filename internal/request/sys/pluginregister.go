@@ -123,7 +123,8 @@ func (r pluginRoutes) registerTyped(ctx context.Context, c *call.Call, req *engi
 }
 
 func (r pluginRoutes) registerUntyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return r.register(ctx, c, req, catalog.ID{Name: req.Data.String("type")})
+	name := req.Data.String("type") // without a type, the name takes its place in the path
+	return r.register(ctx, c, req, catalog.ID{Name: name})
 }
 
 // register checks the file on this node, and asks the plugin for its version, and for its type if id has none.
@@ -161,17 +162,17 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, engine.Invalidf("the plugin was not registered: %v", err)
 	}
 
-	reported, err := engine.Once(req, "description", func() (pluginmount.Description, error) {
+	reported, startErr := engine.Once(req, "description", func() (pluginmount.Description, error) {
 		return r.host.Describe(ctx, id, command)
 	})
-	reportsType := err == nil && reported.Type != ""
+	reportsType := startErr == nil && reported.Type != ""
 	if id.Type == "" && !reportsType {
 		return nil, engine.Invalidf("the plugin did not report its type: register it as auth, database or secret")
 	}
 
 	var resp *engine.Response
-	if err != nil { // it may need something that only a real mount gives it
-		warning := "The plugin is registered, but it failed to start when the server tried to read its version: " + err.Error()
+	if startErr != nil { // it may need something that only a real mount gives it
+		warning := "The plugin is registered, but it failed to start when the server tried to read its version: " + startErr.Error()
 		resp = &engine.Response{Warnings: []string{warning}}
 	} else if p.Version != "" && reported.Version != "" && p.Version != reported.Version {
 		return nil, engine.Invalidf("the plugin reports the version %s, not %s: correct or omit the version parameter",
@@ -180,7 +181,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 
 	id.Type = cmp.Or(id.Type, reported.Type)
 	p.Version = cmp.Or(p.Version, reported.Version)
-	if err := r.refuseBuiltin(id); err != nil {
+	if err := r.refuseBuiltin(id); err != nil { // again, now that the type is known
 		return nil, err
 	}
 	return resp, r.host.Catalog.Register(ctx, c.Tx, id, p)
@@ -195,9 +196,10 @@ func (r pluginRoutes) deregister(ctx context.Context, c *call.Call, req *engine.
 }
 
 func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+	name := req.Data.String("type") // without a type, the name takes its place in the path
 	var found []catalog.ID
 	err := r.eachEntry(ctx, c, func(id catalog.ID, _ catalog.Entry) {
-		if id.Name == req.Data.String("type") {
+		if id.Name == name {
 			found = append(found, id)
 		}
 	})
@@ -209,7 +211,7 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 	}
 
 	switch {
-	case len(found) == 0:
+	case len(found) == 0: // nothing to remove, but other namespaces are still refused
 		return nil, requireRoot(c)
 	case len(found) > 1:
 		return nil, engine.Invalidf("plugins of several types have the name %q: include the plugin type in the path", found[0].Name)

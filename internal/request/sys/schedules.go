@@ -272,7 +272,9 @@ func (s scheduleRoutes) summary(ctx context.Context, _ *engine.Request) (*engine
 			continue
 		}
 
-		if behind := int64(r.Behind / time.Second); !out.Offsite || behind < out.BehindSeconds {
+		// A change is backed up once any bucket has it, so the schedule that is least behind applies.
+		isFirstBucket := !out.Offsite
+		if behind := int64(r.Behind / time.Second); isFirstBucket || behind < out.BehindSeconds {
 			out.BehindSeconds = behind
 		}
 		if r.LastStart.After(last) {
