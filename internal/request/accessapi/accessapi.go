@@ -33,7 +33,7 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 		{
 			Path: "access/who", Help: "List the policies, roles, groups, entities and tokens that have access to a path.",
 			Sudo: true, AnyNode: true,
-			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(handleWho),
+			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.guard(handleWho),
 		},
 		{
 			Path: "access/explain-self", Help: "Explain why a request is allowed or denied for the calling token.",
@@ -46,7 +46,7 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 				engine.Field{Name: "token", Help: "The token to check."},
 				engine.Field{Name: "accessor", Help: "Accessor of the token to check."},
 				engine.Field{Name: "role", Help: "The role or user to check: its name, or a path such as auth/kubernetes/role/app."}),
-			Answers: engine.Answers{engine.Update: accessreport.Explanation{}}, Write: scans.run(explainOther),
+			Answers: engine.Answers{engine.Update: accessreport.Explanation{}}, Write: scans.guard(explainOther),
 		},
 		{
 			Path: "access/dry-run/{name...}", Help: "Show who would gain or lose access if a policy were written. Nothing is stored.",
@@ -62,20 +62,21 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 				limit,
 			}, acl.OptionFields()...),
 			Answers: engine.Answers{engine.Update: accessreport.DryRun{}},
-			Write: scans.run(func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+			Write: scans.guard(func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 				return dryRun(ctx, c, req, decodePolicy(req.Data.String("policy")))
 			}),
 		},
 		{
 			Path: "access/review", Help: "List policies, roles and tokens that need attention.", Sudo: true, AnyNode: true,
-			Fields: []engine.Field{limit}, Answers: engine.Answers{engine.Read: accessreport.Review{}}, Read: scans.run(review),
+			Fields: []engine.Field{limit}, Answers: engine.Answers{engine.Read: accessreport.Review{}}, Read: scans.guard(review),
 		},
 	}
 }
 
 type scanSlots chan struct{}
 
-func (s scanSlots) run(h call.Handler) engine.Handler {
+// guard returns a handler that waits for a free slot, and then runs h for at most scanTimeout.
+func (s scanSlots) guard(h call.Handler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		select {
 		case s <- struct{}{}:

@@ -69,7 +69,7 @@ func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 			return []accessreport.Grant{g}
 		}
 
-		hasFixedIdentity := h.Kind == accessreport.Entity || h.Kind == accessreport.Token || h.variant
+		hasFixedIdentity := h.Kind == accessreport.Entity || h.Kind == accessreport.Token || h.isVariant
 		if !hasFixedIdentity {
 			conditional = k.appendConditional(ctx, conditional, h, ps)
 		}
@@ -146,8 +146,8 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 
 // solve returns the template values with which a rule of p matches the request.
 func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings {
-	all, known := k.solutions[p]
-	if known || !p.Templated() {
+	all, cached := k.solutions[p]
+	if cached || !p.Templated() {
 		return all
 	}
 

@@ -39,11 +39,11 @@ func levelOf(acls []*policy.ACL, t call.Target) level {
 // changesOf returns what h gains and loses. The caller must not change the result.
 func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Change, error) {
 	all := d.policies.pick(acl.WithIdentity(h.policies, h.caller))
-	key := fmt.Sprint(h.chooses, namesKey(all))
-	if h.chooses || d.dependsOnEntity(all) {
+	key := fmt.Sprint(h.choosesPolicies, namesKey(all))
+	if h.choosesPolicies || d.dependsOnEntity(all) {
 		key += h.identityKey()
 	}
-	if changes, ok := d.known[key]; ok {
+	if changes, ok := d.changeCache[key]; ok {
 		return changes, nil
 	}
 
@@ -58,12 +58,12 @@ func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Ch
 	changes, err := d.compare(ctx, before, after, prefixesOf(rules))
 
 	// Bound the cache's memory, by an estimate of the secret names in it.
-	const maxCachedNames = maxNamed / 4
-	cachedNames := (len(d.known) + 1) * d.perChange
+	const maxCachedNames = maxListedSecrets / 4
+	cachedNames := (len(d.changeCache) + 1) * d.secretsPerChange
 	if cachedNames > maxCachedNames {
-		clear(d.known)
+		clear(d.changeCache)
 	}
-	d.known[key] = changes
+	d.changeCache[key] = changes
 	return changes, err
 }
 
@@ -97,7 +97,7 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 					changes = append(changes, accessreport.Change{Change: kind, Action: action})
 				}
 				changes[i].Total++
-				if changes[i].Total <= d.perChange {
+				if changes[i].Total <= d.secretsPerChange {
 					changes[i].Secrets = append(changes[i].Secrets, index.path+name)
 				}
 			}

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	defaultSecrets = 20
-	dryRunTimeout  = 20 * time.Second // then the report returns partial results
-	maxNamed       = 200_000          // secrets in one response
+	defaultSecrets   = 20
+	dryRunTimeout    = 20 * time.Second // then the report returns partial results
+	maxListedSecrets = 200_000          // secrets in one response
 )
 
 // dryRunner compares the access of each holder before and after a policy is written.
@@ -32,26 +32,26 @@ type dryRunner struct {
 	solutions map[string]map[string]policy.Bindings // by the path and options of a templated rule
 	out       accessreport.DryRun
 
-	limit, perChange int // maximum effects, and maximum secrets per change
-	named, solved    int // secrets in the response, and entries of solutions
-	tokens           tokenGroups
-	held             map[string]bool                  // the changed policy, and every other policy of its holders
-	previous         accessreport.Effect              // of the last holder
-	known            map[string][]accessreport.Change // by policies, and by identity if they are templated
+	limit, secretsPerChange      int // maximum effects, and maximum secrets per change
+	listedSecrets, solutionCount int // secrets in the response, and entries of solutions
+	tokens                       tokenGroups
+	holderPolicies               map[string]bool                  // the changed policy, and every other policy of its holders
+	previous                     accessreport.Effect              // of the last holder
+	changeCache                  map[string][]accessreport.Change // by policies, and by identity if they are templated
 }
 
 func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string) (_ *engine.Response, err error) {
 	d := &dryRunner{
-		scope:     newScope(c, &c.Place),
-		tokens:    tokenGroups{},
-		held:      map[string]bool{},
-		known:     map[string][]accessreport.Change{},
-		solutions: map[string]map[string]policy.Bindings{},
+		scope:          newScope(c, &c.Place),
+		tokens:         tokenGroups{},
+		holderPolicies: map[string]bool{},
+		changeCache:    map[string][]accessreport.Change{},
+		solutions:      map[string]map[string]policy.Bindings{},
 	}
 	if d.limit, err = readLimit(req, "limit"); err != nil {
 		return nil, err
 	}
-	if d.perChange, err = readLimit(req, "secrets"); err != nil {
+	if d.secretsPerChange, err = readLimit(req, "secrets"); err != nil {
 		return nil, err
 	}
 
@@ -67,7 +67,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, d.prefixes); err != nil {
 		return nil, err
 	}
-	d.omitOtherPaths(mounts)
+	d.warnOfOtherPaths(mounts)
 
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
@@ -86,8 +86,8 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	}
 
 	if len(d.changed.Rules) > 0 {
-		d.omitTemplates(d.heldRules)
-		d.omitRecovery()
+		d.recordTemplateOmissions(d.holderRules)
+		d.recordRecoveryOmission()
 		d.out.Omissions = append(d.omissions, omitsNewSecrets, omitsTokens, omitsIndirect)
 	}
 	return &engine.Response{Data: d.out, Warnings: appendTruncated(d.warnings, len(d.out.Effects), d.out.Total)}, nil
@@ -169,16 +169,16 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 
 // check adds to the report what h gains and loses, if h has the changed policy.
 func (d *dryRunner) check(ctx context.Context, h *holder) error {
-	d.omitLogins(h)
+	d.recordLoginOmissions(h)
 	names := acl.WithIdentity(h.policies, h.caller)
-	if h.refusal != nil || !slices.Contains(names, d.out.Policy) {
+	if h.entityErr != nil || !slices.Contains(names, d.out.Policy) {
 		return nil
 	}
 
 	for _, name := range names {
-		d.held[name] = true
+		d.holderPolicies[name] = true
 	}
-	if h.Kind == accessreport.Role && !h.variant {
+	if h.Kind == accessreport.Role && !h.isVariant {
 		if err := d.checkFutureLogins(ctx, h, names); err != nil {
 			return err
 		}
@@ -201,7 +201,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if !ok {
 		return nil
 	}
-	if row, seen := d.tokens.rowOf(h, d.out.Total); seen { // similar tokens share one row
+	if row, seen := d.tokens.findOrAssignRow(h, d.out.Total); seen { // similar tokens share one row
 		if row < d.limit {
 			d.out.Effects[row].Tokens++
 		}
@@ -209,7 +209,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	}
 
 	effect := accessreport.Effect{Holder: described, Changes: changes}
-	if h.variant && reflect.DeepEqual(effect, d.previous) { // the same login, with other alias metadata
+	if h.isVariant && reflect.DeepEqual(effect, d.previous) { // the same login, with other alias metadata
 		return nil
 	}
 	d.previous = effect
@@ -218,9 +218,9 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	return nil
 }
 
-// heldRules yields the rules of holderPolicies, before and after the change.
-func (d *dryRunner) heldRules(yield func(*policy.Rule) bool) {
-	names := slices.Collect(maps.Keys(d.held))
+// holderRules yields the rules of holderPolicies, before and after the change.
+func (d *dryRunner) holderRules(yield func(*policy.Rule) bool) {
+	names := slices.Collect(maps.Keys(d.holderPolicies))
 	for _, p := range append(d.policies.pick(names), d.before.pick(names)...) {
 		for i := range p.Rules {
 			if !yield(&p.Rules[i]) {
@@ -239,10 +239,10 @@ func (d *dryRunner) add(effect accessreport.Effect) {
 
 	for i := range effect.Changes {
 		change := &effect.Changes[i]
-		if room := maxNamed - d.named; len(change.Secrets) > room {
+		if room := maxListedSecrets - d.listedSecrets; len(change.Secrets) > room {
 			change.Secrets = append([]string{}, change.Secrets[:room]...)
 		}
-		d.named += len(change.Secrets)
+		d.listedSecrets += len(change.Secrets)
 	}
 	d.out.Effects = append(d.out.Effects, effect)
 }

@@ -71,7 +71,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		e.out.Allowed, e.out.Summary = true, "This path needs no token."
 	case !s.Here.Holds(q.place.Here):
 		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside that namespace.", s.Here.Path)
-	case h.refusal != nil:
+	case h.entityErr != nil:
 		e.out.Summary = "The entity is disabled or deleted, so every request is denied."
 	default:
 		e.checker = newChecker(s, q)
@@ -94,7 +94,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		e.hint("no_route", nil, "%s", problem)
 	}
 	if h.Kind == accessreport.Role {
-		newChecker(s, q).omitForRole(h)
+		newChecker(s, q).recordRoleOmissions(h)
 	}
 	e.out.Omissions = append(q.omissions(), s.omissions...)
 	return &engine.Response{Data: e.out, Warnings: q.warnings}, ctx.Err()
@@ -135,7 +135,7 @@ func (e *explainer) describeRule(r *policy.Rule) []accessreport.Rule {
 
 // explainVerdict accepts a templated grant only if a login through the role can meet its condition.
 func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Grant) {
-	i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return e.holder.loginSets(g.If) })
+	i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return e.holder.loginCanSet(g.If) })
 	switch {
 	case i >= 0:
 		e.explainGrant(grants[i])
@@ -176,7 +176,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 		e.out.Summary = "The root policy allows everything"
 	}
 	conditions := e.out.Conditions.Phrases()
-	if e.holder.variant {
+	if e.holder.isVariant {
 		conditions = append(conditions, "as the entity "+e.holder.Entity)
 	}
 	if len(conditions) > 0 {
@@ -190,7 +190,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 func (e *explainer) explainDenial() {
 	op, path := e.target.Operation, e.path()
 	rule := e.set.acl.DecidingRule(op, path)
-	if e.suffices(rule) { // so the denial comes from the path's canonical form
+	if e.hasCapabilities(rule) { // so the denial comes from the path's canonical form
 		path = e.prefix + e.target.Canonical
 		rule = e.set.acl.Lowercased().DecidingRule(op, path)
 	}
@@ -205,7 +205,7 @@ func (e *explainer) explainDenial() {
 		e.out.Summary = fmt.Sprintf("The rule %q denies all access.", rule.Path)
 	case !rule.Allows(op):
 		e.out.Summary = fmt.Sprintf("The rule %q applies, but it lacks the %s capability.", rule.Path, op)
-	case !e.suffices(rule):
+	case !e.hasCapabilities(rule):
 		e.out.Summary = fmt.Sprintf("The rule %q has the %s capability, but this path also needs sudo.", rule.Path, op)
 	case op == engine.Subscribe && len(rule.EventTypes) == 0:
 		e.out.Summary = fmt.Sprintf("The rule %q has the subscribe capability, but no subscribe_event_types.", rule.Path)
@@ -223,8 +223,8 @@ func (e *explainer) explainDenial() {
 	e.addHints(path, rule)
 }
 
-// suffices reports whether a rule, which may be nil, has all capabilities that the request needs.
-func (e *explainer) suffices(r *policy.Rule) bool {
+// hasCapabilities reports whether a rule, which may be nil, has all capabilities that the request needs.
+func (e *explainer) hasCapabilities(r *policy.Rule) bool {
 	if r == nil || !r.Allows(e.target.CapabilityIn(r)) {
 		return false
 	}

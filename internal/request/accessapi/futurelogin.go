@@ -15,7 +15,7 @@ import (
 // logged in yet. It checks unchanged templated rules too, because a changed rule can hide or uncover them.
 func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names []string) error {
 	templated := &policy.Policy{}
-	found := map[string]policy.Bindings{}
+	candidates := map[string]policy.Bindings{}
 	for _, p := range append(d.policies.pick(names), d.changed) {
 		for _, r := range p.Rules {
 			if !slices.Contains(r.Accessors(), role.mountAccessor) {
@@ -29,9 +29,9 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 			templated.Rules = append(templated.Rules, r)
 			for key, bindings := range solutions {
 				_, someoneCanLogIn := role.subjectsWith(bindings)
-				isNewAtLogin := someoneCanLogIn && role.loginSets(bindings) && !role.hasValues(bindings)
+				isNewAtLogin := someoneCanLogIn && role.loginCanSet(bindings) && !role.hasValues(bindings)
 				if isNewAtLogin {
-					found[key] = bindings
+					candidates[key] = bindings
 				}
 			}
 		}
@@ -40,8 +40,8 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 		return nil
 	}
 
-	found[""] = nil // for the role's likely values alone
-	return d.addLoginEffects(ctx, role, templated, found)
+	candidates[""] = nil // for the role's likely values alone
+	return d.addLoginEffects(ctx, role, templated, candidates)
 }
 
 // addLoginEffects reports what role gains and loses through the templated rules, for each candidate set of template values.
@@ -52,7 +52,7 @@ func (d *dryRunner) addLoginEffects(
 	reported := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(candidates)) {
 		var previous []accessreport.Change
-		withLikely := mergeBindings(role.likely, candidates[key])
+		withLikely := mergeBindings(role.likelyValues, candidates[key])
 		for _, bindings := range []policy.Bindings{candidates[key], withLikely} {
 			id := fmt.Sprintf("%q", bindings)
 			if len(bindings) == 0 || reported[id] {
@@ -106,14 +106,14 @@ func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy
 				}
 
 				solutions, complete := r.Solve(a.op, target.Path)
-				if !complete || d.solved > maxLimit {
+				if !complete || d.solutionCount > maxLimit {
 					d.out.Incomplete = true
 					return found, nil
 				}
 				for _, bindings := range solutions {
 					if key := fmt.Sprintf("%q", bindings); found[key] == nil {
 						found[key] = bindings
-						d.solved++
+						d.solutionCount++
 					}
 				}
 			}

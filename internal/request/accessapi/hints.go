@@ -28,8 +28,8 @@ func (e *explainer) hint(code string, rule *policy.Rule, format string, args ...
 func (e *explainer) addHints(path string, deciding *policy.Rule) {
 	op := e.target.Operation
 	rules, _ := e.set.acl.Rules()
-	hidden := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) })
-	if hidden >= 0 && !e.suffices(deciding) {
+	hidden := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.hasCapabilities(&r) && r.Matches(op, path) })
+	if hidden >= 0 && !e.hasCapabilities(deciding) {
 		r := &rules[hidden]
 		e.hint("hidden_rule", r, "The rule %q has the %s capability, but the more specific rule %q takes precedence. "+
 			"Rules for different paths are not combined.", r.Path, e.target.CapabilityIn(r), deciding.Path)
@@ -62,7 +62,7 @@ func (e *explainer) hintAtKV(mount, path string) {
 	rest := strings.TrimPrefix(path, mount)
 	// misplacedAt returns a rule that would allow the request at the other path, but does not match the real one.
 	misplacedAt := func(other string) *policy.Rule {
-		if r := e.set.acl.DecidingRule(op, mount+other); e.suffices(r) && !r.Matches(op, path) {
+		if r := e.set.acl.DecidingRule(op, mount+other); e.hasCapabilities(r) && !r.Matches(op, path) {
 			return r
 		}
 		return nil
@@ -134,7 +134,7 @@ func (e *explainer) nearestRule(rules []policy.Rule, path string) (nearest *poli
 	bestScore := pointsPerCharacter * coincidental
 	for i, r := range rules {
 		score := pointsPerCharacter * sharedLength(strings.ToLower(r.Path), strings.ToLower(path))
-		if !e.suffices(&r) {
+		if !e.hasCapabilities(&r) {
 			score--
 		}
 		if score > bestScore && r.Capabilities.String() != "deny" {
@@ -204,7 +204,7 @@ func (e *explainer) hintAtPolicies(path string) {
 				"The imported policy %q cannot be parsed, so it denies everything. Rewrite the policy.", p.Name)
 		}
 		for _, r := range p.Rules {
-			if r.Templated() && e.suffices(&r) && r.Matches(e.target.Operation, path) {
+			if r.Templated() && e.hasCapabilities(&r) && r.Matches(e.target.Operation, path) {
 				e.hintAtTemplate(p, r, path)
 			}
 		}
@@ -214,14 +214,14 @@ func (e *explainer) hintAtPolicies(path string) {
 // hintAtTemplatedDenial names the template values for which a role's login is denied despite g.
 func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Grant) {
 	h := e.holder
-	if h.Kind != accessreport.Role || h.chooses {
+	if h.Kind != accessreport.Role || h.choosesPolicies {
 		return
 	}
 
 	for _, p := range e.set.policies {
 		for _, bindings := range e.solve(ctx, p) {
 			_, someoneCanLogIn := h.subjectsWith(bindings)
-			occursAtLogin := someoneCanLogIn && h.loginSets(bindings)
+			occursAtLogin := someoneCanLogIn && h.loginCanSet(bindings)
 			if !occursAtLogin || ctx.Err() != nil {
 				continue
 			}

@@ -15,33 +15,33 @@ import (
 // holder is a policy, or something that has policies.
 type holder struct {
 	accessreport.Holder
-	named    []string         // the policies in its own record
-	policies []string         // those that a token would carry
-	caller   *identity.Caller // its entity, if that is known
-	refusal  error            // set if its entity is disabled or deleted
+	ownPolicies []string         // the policies in its own record
+	policies    []string         // those that a token would carry
+	caller      *identity.Caller // its entity, if that is known
+	entityErr   error            // set if its entity is disabled or deleted
 
-	role          engine.Role // if it is a role
-	mountAccessor string      // of a role's auth method
-	chooses       bool        // a token role: the caller picks any of policies
-	anyPolicy     bool        // a token role that allows all policies, or all but some
-	self          bool        // the calling token
-	variant       bool        // the previous holder again, with an entity or a login added
-	token         *token.Token
-	logins        []*holder       // for an entity with a login's policies: the roles that grant them
-	lastLogin     identity.Alias  // for such an entity: its stored alias
-	certain       policy.Bindings // for a role with an unknown entity: template values that all its tokens have
-	likely        policy.Bindings // other values of its first login; a token may lack them, so a deny must not rely on them
-	shared        *sharedAlias    // for a role that does not determine the alias; may be nil
+	role            engine.Role // if it is a role
+	mountAccessor   string      // of a role's auth method
+	choosesPolicies bool        // a token role: the caller picks any of policies
+	anyPolicy       bool        // a token role that allows all policies, or all but some
+	self            bool        // the calling token
+	isVariant       bool        // the previous holder again, with an entity or a login added
+	token           *token.Token
+	logins          []*holder       // for an entity with a login's policies: the roles that grant them
+	lastLogin       identity.Alias  // for such an entity: its stored alias
+	certainValues   policy.Bindings // for a role with an unknown entity: template values that all its tokens have
+	likelyValues    policy.Bindings // other values of its first login; a token may lack them, so a deny must not rely on them
+	shared          *sharedAlias    // for a role that does not determine the alias; may be nil
 }
 
 // policySets returns the combinations of policies to check. h has access if one of them allows it.
 func (h *holder) policySets() [][]string {
-	if h.refusal != nil {
+	if h.entityErr != nil {
 		return nil
 	}
 
 	sets := [][]string{acl.WithIdentity(h.policies, h.caller)}
-	if h.chooses { // leaving a policy out may remove a deny
+	if h.choosesPolicies { // leaving a policy out may remove a deny
 		for one := range slices.Chunk(h.policies, 1) {
 			sets = append(sets, acl.WithIdentity(one, h.caller))
 		}
@@ -57,15 +57,15 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	}
 
 	// Each metadata value must come from this role or from another role of the mount. Only the former narrow the subjects.
-	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
+	setByRole := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
-		name := h.aliasTemplate() + "metadata." + key
+		template := h.aliasPrefix() + "metadata." + key
 		fixed, isFixed := h.login().Metadata[key]
 		alwaysSet := isFixed && fixed == value
-		setAtLogin := h.metadataVaries(key) && !h.shared.hasSeveralSources(name)
+		setAtLogin := h.metadataVaries(key) && !h.shared.hasSeveralSources(template)
 		if alwaysSet || setAtLogin {
-			own.Metadata[key] = value
-		} else if !h.shared.canSet(name, value) {
+			setByRole.Metadata[key] = value
+		} else if !h.shared.canSet(template, value) {
 			return nil, false
 		}
 	}
@@ -73,7 +73,7 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	if h.role.Subjects == nil {
 		return nil, true
 	}
-	return h.role.Subjects(own)
+	return h.role.Subjects(setByRole)
 }
 
 // describe returns h for a response. It returns false for an entity that can use none of its logins.
@@ -93,8 +93,8 @@ func (h *holder) describe() (accessreport.Holder, bool) {
 // tokenGroups maps tokens with the same name, path, entity and policies to the index of the one row that they share.
 type tokenGroups map[string]int
 
-// rowOf returns the index of h's row. If there is none yet, it assigns next and returns false.
-func (g tokenGroups) rowOf(h *holder, next int) (int, bool) {
+// findOrAssignRow returns the index of h's row. If there is none yet, it assigns next and returns false.
+func (g tokenGroups) findOrAssignRow(h *holder, next int) (int, bool) {
 	if h.token == nil {
 		return next, false
 	}

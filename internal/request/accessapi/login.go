@@ -57,11 +57,11 @@ func (h *holder) callerAfter(c *identity.Caller, last map[string]string) *identi
 	return &after
 }
 
-func (h *holder) aliasTemplate() string { return "identity.entity.aliases." + h.mountAccessor + "." }
+func (h *holder) aliasPrefix() string { return "identity.entity.aliases." + h.mountAccessor + "." }
 
 // metadataKeyOf returns the key that a template reads, if it reads the metadata of an alias at the mount of h.
 func (h *holder) metadataKeyOf(template string) (string, bool) {
-	return strings.CutPrefix(template, h.aliasTemplate()+"metadata.")
+	return strings.CutPrefix(template, h.aliasPrefix()+"metadata.")
 }
 
 // firstLoginValues returns the template values that are the same for every alias that the role h creates.
@@ -70,7 +70,7 @@ func (h *holder) firstLoginValues(templates []string) policy.Bindings {
 	byField := map[string]map[string]string{"metadata.": h.login().Metadata, "custom_metadata.": h.login().CustomMetadata}
 	for field, metadata := range byField {
 		for key, value := range metadata {
-			name := h.aliasTemplate() + field + key
+			name := h.aliasPrefix() + field + key
 			if _, used := slices.BinarySearch(templates, name); used {
 				values[name] = value
 			}
@@ -93,7 +93,7 @@ func (h *holder) metadataSignature(templates []string) (text string) {
 // identityKey is equal for two holders if they have the same template values.
 func (h *holder) identityKey() string {
 	if h.caller == nil {
-		return fmt.Sprintf("%q", h.certain)
+		return fmt.Sprintf("%q", h.certainValues)
 	}
 	alias, _ := h.caller.Entity.In(h.mountAccessor)
 	return fmt.Sprintf("%q %q %q", h.caller.Entity.ID, h.mountAccessor, alias.Metadata)
@@ -108,7 +108,7 @@ func (h *holder) valuesWith(bindings policy.Bindings) policy.Values {
 		if h.caller != nil {
 			return h.caller.Value(parts)
 		}
-		return h.certain.Value(parts)
+		return h.certainValues.Value(parts)
 	}
 }
 
@@ -117,8 +117,8 @@ func (h *holder) expandTemplates(ps []*policy.Policy) []*policy.Policy {
 	switch {
 	case h.caller != nil:
 		return acl.Fill(ps, h.caller)
-	case len(h.certain) > 0:
-		return policy.FillAll(ps, h.certain.Value)
+	case len(h.certainValues) > 0:
+		return policy.FillAll(ps, h.certainValues.Value)
 	}
 	return nil
 }
@@ -130,10 +130,10 @@ func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) rule
 	return compile(ps, policy.FillAll(ps, h.valuesWith(bindings)))
 }
 
-// loginSets reports whether logins can give a token of the role h the bindings, without any change to an entity or a group.
-func (h *holder) loginSets(bindings policy.Bindings) bool {
+// loginCanSet reports whether logins can give a token of the role h the bindings, without any change to an entity or a group.
+func (h *holder) loginCanSet(bindings policy.Bindings) bool {
 	for name, value := range bindings {
-		field, _ := strings.CutPrefix(name, h.aliasTemplate())
+		field, _ := strings.CutPrefix(name, h.aliasPrefix())
 		comesFromLogin := field == "name" || strings.HasPrefix(field, "metadata.")
 		if comesFromLogin {
 			continue
@@ -158,10 +158,10 @@ func (h *holder) hasValues(bindings policy.Bindings) bool {
 
 // subjectsWith returns who can log in through h and have the bindings, or false if nobody can.
 func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
-	own := h.aliasTemplate()
-	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}
+	prefix := h.aliasPrefix()
+	alias := engine.Alias{Name: bindings[prefix+"name"], Metadata: map[string]string{}}
 	for name, value := range bindings {
-		if key, ok := strings.CutPrefix(name, own+"metadata."); ok {
+		if key, ok := strings.CutPrefix(name, prefix+"metadata."); ok {
 			alias.Metadata[key] = value
 		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
 			return nil, false // the entity is known, and has another value

@@ -76,9 +76,10 @@ func (q *query) otherWrites() []string {
 		"That access is not included, so check it too."}
 }
 
-// omitLogins records what is known only at login, if h is a role. Omissions about templates are deferred to omitTemplates.
-func (s *scope) omitLogins(h *holder) {
-	if h.Kind != accessreport.Role || h.variant {
+// recordLoginOmissions records what is known only at login, if h is a role.
+// Omissions about templates are deferred to recordTemplateOmissions.
+func (s *scope) recordLoginOmissions(h *holder) {
+	if h.Kind != accessreport.Role || h.isVariant {
 		return
 	}
 
@@ -90,8 +91,8 @@ func (s *scope) omitLogins(h *holder) {
 
 	for _, name := range s.templateNames() {
 		for _, text := range h.unknownsOf(name, mount) {
-			if !slices.Contains(s.unknown[name], text) {
-				s.unknown[name] = append(s.unknown[name], text)
+			if !slices.Contains(s.templateOmissions[name], text) {
+				s.templateOmissions[name] = append(s.templateOmissions[name], text)
 			}
 		}
 	}
@@ -99,31 +100,31 @@ func (s *scope) omitLogins(h *holder) {
 
 // unknownsOf says why the template's value is unknown for a token of the role h.
 func (h *holder) unknownsOf(template, mount string) (texts []string) {
-	if template == h.aliasTemplate()+"name" && h.role.Alias == "" && !h.chooses {
+	if template == h.aliasPrefix()+"name" && h.role.Alias == "" && !h.choosesPolicies {
 		return []string{fmt.Sprintf("The alias name at %s is known only at login. "+
 			"The report tries the names that match a rule, but cannot tell who has them.", mount)}
 	}
 
-	customKey, isCustom := strings.CutPrefix(template, h.aliasTemplate()+"custom_metadata.")
+	customKey, isCustom := strings.CutPrefix(template, h.aliasPrefix()+"custom_metadata.")
 	if isCustom && h.shared != nil && len(h.shared.fixed[template]) > 0 {
 		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, "+
 			"because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", customKey, mount)}
 	}
 
-	key, ok := h.metadataKeyOf(template)
-	if ok && h.metadataVaries(key) {
+	key, isMetadata := h.metadataKeyOf(template)
+	if isMetadata && h.metadataVaries(key) {
 		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. "+
 			"The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
 	}
-	if ok && h.shared.differs(template) {
+	if isMetadata && h.shared.differs(template) {
 		texts = append(texts, fmt.Sprintf("A later login by another role of %s replaces the alias metadata %q, for earlier tokens too. "+
 			"The report cannot tell who can use several roles, and does not try every combination of logins.", mount, key))
 	}
 	return texts
 }
 
-// omitTemplates reports what omitLogins has recorded about the templates in the rules that matter.
-func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
+// recordTemplateOmissions reports what recordLoginOmissions has recorded about the templates in the rules that matter.
+func (s *scope) recordTemplateOmissions(rules iter.Seq[*policy.Rule]) {
 	var names []string
 	for r := range rules {
 		names = append(names, r.Templates()...)
@@ -135,24 +136,24 @@ func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
 
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		for _, text := range s.unknown[name] {
+		for _, text := range s.templateOmissions[name] {
 			s.recordOmission(text)
 		}
 	}
 }
 
-// omitForRole records what the explanation for a role cannot know.
-func (k *checker) omitForRole(h *holder) {
-	k.omitLogins(h)
-	k.omitTemplates(k.matchingRules)
+// recordRoleOmissions records what the explanation for a role cannot know.
+func (k *checker) recordRoleOmissions(h *holder) {
+	k.recordLoginOmissions(h)
+	k.recordTemplateOmissions(k.matchingRules)
 	if h.role.Alias == "" && h.caller == nil {
 		k.recordOmission("The role does not determine the entity, so the policies of entities and their groups are not included. " +
 			"For an exact result, check a token.")
 	}
 }
 
-// omitRecovery notes that a dry run cannot see deleted secrets, if a holder of the policy may recover them.
-func (d *dryRunner) omitRecovery() {
+// recordRecoveryOmission notes that a dry run cannot see deleted secrets, if a holder of the policy may recover them.
+func (d *dryRunner) recordRecoveryOmission() {
 	if len(d.indexes) == 0 {
 		return
 	}
@@ -160,15 +161,15 @@ func (d *dryRunner) omitRecovery() {
 	if slices.ContainsFunc(d.changed.Rules, func(r policy.Rule) bool { return r.Allows(engine.Recover) }) {
 		d.warn(omitsDeleted)
 	}
-	for r := range d.heldRules {
+	for r := range d.holderRules {
 		if r.Allows(engine.Recover) { // a changed rule can uncover it, or add read to it
 			d.recordOmission(omitsDeleted)
 		}
 	}
 }
 
-// omitOtherPaths warns about mounts where a changed rule matches anything but KV secrets.
-func (d *dryRunner) omitOtherPaths(mounts []visibleMount) {
+// warnOfOtherPaths warns about mounts where a changed rule matches anything but KV secrets.
+func (d *dryRunner) warnOfOtherPaths(mounts []visibleMount) {
 	var paths []string
 	for _, m := range mounts {
 		if m.Mounted == nil { // loadSecrets warns about it

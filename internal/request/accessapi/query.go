@@ -136,10 +136,10 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	}
 
 	q := &query{place: place, privileged: privileged}
-	below := n.Path[len(c.Here.Path):]
+	namespacePrefix := n.Path[len(c.Here.Path):]
 	m, rest, found := place.Routing.Find(path)
 	if found {
-		visible := privileged || c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path)
+		visible := privileged || c.ACL.AllowsUnder(c.Prefix+namespacePrefix+m.Entry.Path)
 		if visible {
 			q.mount = m
 		}
@@ -169,7 +169,7 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 	if strings.HasSuffix(path, "*") || strings.Contains(path+"/", "/+/") {
 		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were treated as literal characters.`)
 	}
-	q.report = accessreport.Request{Path: below + q.Path, Capability: string(q.Operation)}
+	q.report = accessreport.Request{Path: namespacePrefix + q.Path, Capability: string(q.Operation)}
 	return q, nil
 }
 

@@ -119,11 +119,11 @@ func (r *reviewer) ruleProblem(rule *policy.Rule) string {
 }
 
 func (r *reviewer) checkHolder(h *holder) error {
-	if h.Kind == accessreport.Policy || h.variant {
+	if h.Kind == accessreport.Policy || h.isVariant {
 		return nil
 	}
 
-	used := h.named
+	used := h.ownPolicies
 	if !h.anyPolicy { // a token role that allows every policy is no evidence of use
 		used = slices.Concat(used, h.policies)
 	}
@@ -132,7 +132,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 	}
 
 	if t := h.token; t != nil {
-		if t.Root() && h.refusal == nil {
+		if t.Root() && h.entityErr == nil {
 			expiry := "never expires"
 			if t.Expires != 0 {
 				expiry = "expires on " + t.ExpiresAt().UTC().Format(time.DateOnly)
@@ -143,7 +143,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 		return nil
 	}
 
-	for _, name := range h.named {
+	for _, name := range h.ownPolicies {
 		if r.policies[name] == nil {
 			r.add("missing_policy", h, "The policy %q does not exist. Create the policy, or remove the reference to it.", name)
 		}

@@ -18,9 +18,9 @@ type visitor func(*holder) error
 
 func (s *scope) newHolder(kind, name, path string, policies []string) *holder {
 	return &holder{
-		Holder:   accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path},
-		named:    policies,
-		policies: policies,
+		Holder:      accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path},
+		ownPolicies: policies,
+		policies:    policies,
 	}
 }
 
@@ -39,7 +39,7 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
 		ps := s.policies.pick(h.policies)
-		entityUnknown := h.role.Alias == "" && !h.chooses // the other roles are visited with their entities
+		entityUnknown := h.role.Alias == "" && !h.choosesPolicies // the other roles are visited with their entities
 		if entityUnknown && s.dependsOnEntity(ps) {
 			logins.add(h, namesKey(ps)+h.metadataSignature(s.templateNames()))
 		}
@@ -76,7 +76,7 @@ func (s *scope) tokenHolder(ctx context.Context, t *token.Token) (*holder, error
 func (s *scope) setEntity(ctx context.Context, h *holder, id string) (err error) {
 	h.caller, err = s.Identities.Caller(ctx, s.begin(), id)
 	if errors.Is(err, identity.ErrDisabled) || errors.Is(err, identity.ErrGone) {
-		h.refusal = err
+		h.entityErr = err
 		err = nil
 	}
 	if h.caller != nil && h.Kind != accessreport.Entity {
@@ -136,7 +136,7 @@ func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, 
 
 	h.caller = h.callerAfter(h.caller, nil)
 	if h.caller == nil {
-		h.certain, h.likely = h.splitValues(h.firstLoginValues(s.templateNames()))
+		h.certainValues, h.likelyValues = h.splitValues(h.firstLoginValues(s.templateNames()))
 	}
 	return visit(h)
 }
@@ -195,7 +195,7 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 		}
 
 		h := s.newHolder(accessreport.Entity, e.Name, "identity/entity/id/"+id, nil)
-		h.named = e.Policies
+		h.ownPolicies = e.Policies
 		if err := s.setEntity(ctx, h, id); err != nil {
 			return err
 		}
@@ -237,7 +237,7 @@ func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 			for _, caller := range callers {
 				out = append(out, &holder{
 					Holder: entity.Holder, caller: caller, policies: roles[0].policies,
-					mountAccessor: alias.Accessor, variant: true, logins: roles, lastLogin: alias,
+					mountAccessor: alias.Accessor, isVariant: true, logins: roles, lastLogin: alias,
 				})
 			}
 		}

@@ -42,17 +42,17 @@ func compile(ps, filled []*policy.Policy) ruleSet {
 // scope is the policies and holders of one namespace. It reads outside the request's transaction, so a report conflicts with no write.
 type scope struct {
 	*call.Place
-	store     storage.Store
-	policies  policySet // only the rules that matter to the report
-	before    policySet // in a dry run: policies without the change
-	warnings  []string
-	omissions []string
-	unknown   map[string][]string // by template: omissions that apply if the template matters to the report
-	templates []string            // cache for templateNames
+	store             storage.Store
+	policies          policySet // only the rules that matter to the report
+	before            policySet // in a dry run: policies without the change
+	warnings          []string
+	omissions         []string
+	templateOmissions map[string][]string // by template: omissions that apply if the template matters to the report
+	templates         []string            // cache for templateNames
 }
 
 func newScope(c *call.Call, place *call.Place) *scope {
-	return &scope{Place: place, store: c.Tx.Store(), policies: policySet{"root": {Name: "root"}}, unknown: map[string][]string{}}
+	return &scope{Place: place, store: c.Tx.Store(), policies: policySet{"root": {Name: "root"}}, templateOmissions: map[string][]string{}}
 }
 
 func (s *scope) begin() *storage.Tx { return storage.Begin(s.store) }

@@ -25,9 +25,9 @@ type action struct {
 // actionsOf returns what the routes of m can do with an existing secret or folder.
 func actionsOf(m *mount.Mounted) (actions []action) {
 	for _, route := range m.Engine.Routes() {
-		section, named := strings.CutSuffix(route.Path, "{path...}")
+		section, takesSecretName := strings.CutSuffix(route.Path, "{path...}")
 		onlyGivesAdvice := section == "" && isKV2(m)
-		if !named || onlyGivesAdvice {
+		if !takesSecretName || onlyGivesAdvice {
 			continue
 		}
 
@@ -37,8 +37,8 @@ func actionsOf(m *mount.Mounted) (actions []action) {
 			if op == engine.Create || response == (engine.Never{}) {
 				continue
 			}
-			emits := op == engine.Subscribe && route.Write != nil
-			if !emits && !serves(m, &route, op) {
+			emitsEvents := op == engine.Subscribe && route.Write != nil
+			if !emitsEvents && !serves(m, &route, op) {
 				continue
 			}
 
@@ -139,8 +139,8 @@ func (x *secretIndex) add(name string) int {
 		}
 
 		folder := name[:end]
-		known := len(x.secrets) > 0 && strings.HasPrefix(x.secrets[len(x.secrets)-1], folder)
-		if !known {
+		addedWithPrevious := len(x.secrets) > 0 && strings.HasPrefix(x.secrets[len(x.secrets)-1], folder)
+		if !addedWithPrevious {
 			x.folders = append(x.folders, folder)
 			size += header
 		}
@@ -165,9 +165,9 @@ func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, ca
 				continue
 			}
 
-			start := prefix[min(len(prefix), len(base)):] // the part of prefix after base; "" if it covers all of base
-			first, _ := slices.BinarySearch(names, start)
-			for i := first; i < len(names) && strings.HasPrefix(names[i], start); i++ {
+			namePrefix := prefix[min(len(prefix), len(base)):] // the part of prefix after base; "" if it covers all of base
+			first, _ := slices.BinarySearch(names, namePrefix)
+			for i := first; i < len(names) && strings.HasPrefix(names[i], namePrefix); i++ {
 				path := base + names[i]
 				if !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path, Snapshot: a.snapshot}) {
 					return

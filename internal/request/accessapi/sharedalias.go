@@ -26,8 +26,8 @@ type sharedAlias struct {
 func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister engine.RoleLister) (*sharedAlias, error) {
 	h := &holder{mountAccessor: m.Entry.Accessor}
 	names := slices.DeleteFunc(slices.Clone(s.templateNames()), func(name string) bool {
-		readsMetadata := strings.HasPrefix(name, h.aliasTemplate()+"metadata.") ||
-			strings.HasPrefix(name, h.aliasTemplate()+"custom_metadata.")
+		readsMetadata := strings.HasPrefix(name, h.aliasPrefix()+"metadata.") ||
+			strings.HasPrefix(name, h.aliasPrefix()+"custom_metadata.")
 		return !readsMetadata
 	})
 	if len(names) == 0 {
@@ -111,7 +111,7 @@ func (h *holder) splitValues(values policy.Bindings) (certain, likely policy.Bin
 func (h *holder) canRestore(stored map[string]string) bool {
 	after := h.metadataAfter(stored)
 	for key, value := range stored {
-		if after[key] != value && h.shared.canSet(h.aliasTemplate()+"metadata."+key, value) {
+		if after[key] != value && h.shared.canSet(h.aliasPrefix()+"metadata."+key, value) {
 			return true
 		}
 	}

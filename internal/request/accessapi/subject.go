@@ -61,7 +61,7 @@ func findRole(ctx context.Context, k *checker, name string) (*holder, error) {
 		if !strings.EqualFold(h.Name, name) && !strings.EqualFold(h.Path, name) {
 			return nil
 		}
-		if h.variant {
+		if h.isVariant {
 			addsAccess := k.grants(ctx, h) != nil && !slices.ContainsFunc(k.grants(ctx, found[h.Path]), unconditional)
 			if !addsAccess {
 				return nil

@@ -20,7 +20,7 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 		return err
 	}
 
-	aliased := sync.OnceValues(func() (map[string]*identity.Caller, error) { return s.entitiesByAlias(ctx, m) })
+	loadEntities := sync.OnceValues(func() (map[string]*identity.Caller, error) { return s.entitiesByAlias(ctx, m) })
 	for _, name := range names {
 		r, err := s.Tokens.Role(ctx, s.begin(), name)
 		if err != nil {
@@ -44,7 +44,7 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 			continue
 		}
 
-		entities, err := aliased()
+		entities, err := loadEntities()
 		if err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func (s *scope) visitTokenRoles(ctx context.Context, m *mount.Mounted, visit vis
 			}
 
 			variant := *h
-			variant.variant = true
+			variant.isVariant = true
 			variant.caller = entities[alias]
 			variant.Entity = entities[alias].Entity.Name
 			if err := visit(&variant); err != nil {
@@ -84,7 +84,7 @@ func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[stri
 
 func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
 	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
-	h.chooses = true
+	h.choosesPolicies = true
 	h.mountAccessor = m.Entry.Accessor
 	h.role.Login = &engine.Login{}
 	h.role.Subjects = func(a engine.Alias) ([]string, bool) {

@@ -60,7 +60,7 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 		if err := report.collect(ctx, k); err != nil {
 			return nil, err
 		}
-		k.omitTemplates(k.matchingRules)
+		k.recordTemplateOmissions(k.matchingRules)
 		q.warnings = append(q.warnings, k.warnings...)
 		report.Omissions = append(report.Omissions, k.omissions...)
 	}
@@ -91,21 +91,21 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 		return err
 	}
 
-	listed := "" // the last holder with access, so that its variants do not repeat it
+	grantedPath := "" // the last holder with access, so that its variants do not repeat it
 	var previous accessreport.Grant
 	return k.visitHolders(ctx, func(h *holder) error {
-		k.omitLogins(h)
-		if h.variant && h.Path == listed {
+		k.recordLoginOmissions(h)
+		if h.isVariant && h.Path == grantedPath {
 			return nil
 		}
 
 		for _, g := range k.grants(ctx, h) {
-			if h.variant && reflect.DeepEqual(g, previous) { // the same login, with other alias metadata
+			if h.isVariant && reflect.DeepEqual(g, previous) { // the same login, with other alias metadata
 				continue
 			}
 			previous = g
-			if !h.variant && g.If == nil {
-				listed = h.Path
+			if !h.isVariant && g.If == nil {
+				grantedPath = h.Path
 			}
 			r.add(h, g)
 		}
@@ -115,7 +115,7 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 
 // add counts a grant of h, and lists it if the limit allows. Similar tokens share one row.
 func (r *whoReport) add(h *holder, g accessreport.Grant) {
-	row, seen := r.tokens.rowOf(h, r.Total)
+	row, seen := r.tokens.findOrAssignRow(h, r.Total)
 	if seen {
 		if row < r.limit {
 			r.Grants[row].Tokens++

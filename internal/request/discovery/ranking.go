@@ -33,12 +33,12 @@ func newRanking(query string, limit int) *ranking {
 // collector returns a callback that ranks the names of s.
 func (r *ranking) collector(s source) func(name string) {
 	base := strings.ToLower(s.mount.Entry.Path)
-	if s.of.path != "" {
-		base += s.of.path + "/"
+	if s.collection.path != "" {
+		base += s.collection.path + "/"
 	}
 
 	return func(name string) {
-		item := s.of.item(s.mount, name)
+		item := s.collection.item(s.mount, name)
 		rank, ok := r.rank(base+strings.ToLower(name), strings.ToLower(item.Kind))
 		if !ok {
 			return

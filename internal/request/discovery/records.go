@@ -12,7 +12,7 @@ import (
 // visitRecords calls found for the names that a list of the collection's folder would show to the caller.
 func (s source) visitRecords(ctx context.Context, folder string, found func(string)) error {
 	c := s.call
-	path := s.of.path + "/" + folder
+	path := s.collection.path + "/" + folder
 	target, err := c.Places.Target(ctx, &c.Place, engine.List, s.mount.Entry.Path+path)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s source) visitRecords(ctx context.Context, folder string, found func(stri
 		switch {
 		case !strings.HasSuffix(key, "/"):
 			found(folder + key)
-		case s.of.nested:
+		case s.collection.nested:
 			if err := s.visitRecords(ctx, folder+key, found); err != nil {
 				return err
 			}

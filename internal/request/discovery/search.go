@@ -32,11 +32,11 @@ type SearchResults struct {
 
 // source is one collection of one mount, as the caller sees it.
 type source struct {
-	call  *call.Call
-	rules []policy.Rule
-	root  bool
-	mount *mount.Mounted
-	of    collection
+	call       *call.Call
+	rules      []policy.Rule
+	root       bool
+	mount      *mount.Mounted
+	collection collection
 }
 
 // searchSlots is a semaphore.
@@ -56,19 +56,19 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	}
 
-	limited, cancel := context.WithTimeout(ctx, searchTimeout)
+	searchCtx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
-	case <-limited.Done():
+	case <-searchCtx.Done():
 		return nil, engine.Errorf(engine.TooMany, "too many searches are running: try again")
 	}
 
 	matches := newRanking(query, int(limit))
 	resp := &engine.Response{}
 	for _, s := range sources(c) {
-		err := s.visit(limited, matches.collector(s))
+		err := s.visit(searchCtx, matches.collector(s))
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			resp.Warnings = []string{fmt.Sprintf("The search timed out while listing %s, so some names are missing. "+
 				"Open a folder and filter its list instead.", s.mount.Entry.Path)}
@@ -90,9 +90,9 @@ func sources(c *call.Call) []source {
 	var records, secrets []source
 	rules, root := c.ACL.Rules()
 	for _, m := range visibleMounts(c) {
-		for _, of := range collectionsOf(m) {
-			s := source{call: c, rules: rules, root: root, mount: m, of: of}
-			if of.path == "" {
+		for _, coll := range collectionsOf(m) {
+			s := source{call: c, rules: rules, root: root, mount: m, collection: coll}
+			if coll.path == "" {
 				secrets = append(secrets, s)
 			} else {
 				records = append(records, s)
@@ -105,7 +105,7 @@ func sources(c *call.Call) []source {
 // visit calls found once for each name that the caller may know. Hidden names are never compared with the query,
 // so the duration of a search can reveal their number, but not their text.
 func (s source) visit(ctx context.Context, found func(name string)) error {
-	usable, err := usableItems(ctx, s.call, s.rules, s.mount, s.of)
+	usable, err := usableItems(ctx, s.call, s.rules, s.mount, s.collection)
 	if err != nil {
 		return err
 	}
@@ -118,15 +118,15 @@ func (s source) visit(ctx context.Context, found func(name string)) error {
 		}
 	}
 
-	listed := func(name string) {
+	foundInList := func(name string) {
 		if !inRules[name] {
 			found(name)
 		}
 	}
 	if lister, ok := s.mount.Engine.(engine.SecretLister); ok {
-		return s.visitSecrets(ctx, lister, listed)
+		return s.visitSecrets(ctx, lister, foundInList)
 	}
-	return s.visitRecords(ctx, "", listed)
+	return s.visitRecords(ctx, "", foundInList)
 }
 
 func (s source) request() *engine.Request {

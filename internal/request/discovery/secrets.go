@@ -52,7 +52,7 @@ func (s source) listablePrefixes(base string) (prefixes []string) {
 	}
 
 	var all []string
-	for _, p := range slices.Concat(granted(s.rules, engine.List, base), granted(s.rules, engine.Scan, base)) {
+	for _, p := range slices.Concat(grantedPatterns(s.rules, engine.List, base), grantedPatterns(s.rules, engine.Scan, base)) {
 		all = append(all, p.literal())
 	}
 	slices.Sort(all)

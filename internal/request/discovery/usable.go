@@ -32,8 +32,8 @@ func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 	out := UsableItems{Items: []UsableItem{}}
 	rules, _ := c.ACL.Rules()
 	for _, m := range visibleMounts(c) {
-		for _, of := range collectionsOf(m) {
-			items, err := usableItems(ctx, c, rules, m, of)
+		for _, coll := range collectionsOf(m) {
+			items, err := usableItems(ctx, c, rules, m, coll)
 			if err != nil {
 				return nil, err
 			}
@@ -48,12 +48,12 @@ func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.R
 }
 
 // usableItems takes candidates from single rules, and checks each against the whole ACL: another rule may deny it.
-func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *mount.Mounted, of collection) (items []UsableItem, _ error) {
-	for _, name := range candidates(rules, c.Prefix+m.Entry.Path, of) {
-		item := UsableItem{Item: of.item(m, string(name)), Literal: name.literal()}
+func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *mount.Mounted, coll collection) (items []UsableItem, _ error) {
+	for _, name := range candidates(rules, c.Prefix+m.Entry.Path, coll) {
+		item := UsableItem{Item: coll.item(m, string(name)), Literal: name.literal()}
 		item.Wildcard = item.Literal != item.Name
 
-		for _, a := range of.actions {
+		for _, a := range coll.actions {
 			path := m.Entry.Path + a.prefix + name.sample() + a.suffix
 			isFolder := item.Kind == "folder"
 			isList := a.op == engine.List
@@ -81,16 +81,16 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 }
 
 // candidates returns the sorted names for which some rule grants an action. mountPath includes the namespace prefix.
-func candidates(rules []policy.Rule, mountPath string, of collection) []pattern {
+func candidates(rules []policy.Rule, mountPath string, coll collection) []pattern {
 	names := map[pattern]bool{}
-	for _, a := range of.actions {
-		patterns := granted(rules, a.op, mountPath+a.prefix)
+	for _, a := range coll.actions {
+		patterns := grantedPatterns(rules, a.op, mountPath+a.prefix)
 		if a.op == engine.Create { // on some routes, update creates too
-			patterns = append(patterns, granted(rules, engine.Update, mountPath+a.prefix)...)
+			patterns = append(patterns, grantedPatterns(rules, engine.Update, mountPath+a.prefix)...)
 		}
 
 		for _, name := range patterns {
-			if !of.nested { // a name is one segment, so "+" and "*" mean the same
+			if !coll.nested { // a name is one segment, so "+" and "*" mean the same
 				first, _, _ := strings.Cut(string(name), "/")
 				name = pattern(first)
 				if name == "+" {
@@ -105,8 +105,8 @@ func candidates(rules []policy.Rule, mountPath string, of collection) []pattern 
 	return slices.Sorted(maps.Keys(names))
 }
 
-// granted returns the patterns below folder of the rules that grant op.
-func granted(rules []policy.Rule, op engine.Operation, folder string) (patterns []pattern) {
+// grantedPatterns returns the patterns below folder of the rules that grant op.
+func grantedPatterns(rules []policy.Rule, op engine.Operation, folder string) (patterns []pattern) {
 	for i := range rules {
 		if !rules[i].Allows(op) {
 			continue

@@ -111,7 +111,7 @@ func (v *visit) auditExchange() *audit.Exchange {
 			Outsider:      v.mayBeOutsider(),
 		}}
 
-	if v.Token == nil && overPublicValues(v) {
+	if v.Token == nil && exceedsPublicValueLimit(v) {
 		x.Request.Body, x.Request.Query = nil, nil
 		x.DataOmitted = true
 	}

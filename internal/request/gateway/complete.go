@@ -27,7 +27,7 @@ type completion struct {
 func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	c := resp.completion
 	shortened := c.asked.TTL > 0 && c.asked.TTL < c.granted.TTL
-	if !shortened && !c.replaced() && c.wrapped == nil {
+	if !shortened && !c.revokeDataChanged() && c.wrapped == nil {
 		return nil
 	}
 
@@ -43,16 +43,16 @@ func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	}
 
 	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits
-	storing, cancel := context.WithTimeout(ctx, revokeTimeout)
+	storeCtx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
-	err := retry(storing, func() error {
-		return c.store(storing, storage.Begin(l.revoker.store), resp.LeaseID)
+	err := retry(storeCtx, func() error {
+		return c.store(storeCtx, storage.Begin(l.revoker.store), resp.LeaseID)
 	})
 	if err != nil {
-		if c.replaced() && c.asked.Undo != nil {
-			undoing, cancel := context.WithTimeout(ctx, revokeTimeout)
+		if c.revokeDataChanged() && c.asked.Undo != nil {
+			undoCtx, cancel := context.WithTimeout(ctx, revokeTimeout)
 			defer cancel()
-			c.asked.Undo(undoing)
+			c.asked.Undo(undoCtx)
 		}
 
 		// The cause is not wrapped: after storage.ErrNotLeader the request would run again, although it has had an effect.
@@ -62,8 +62,8 @@ func (l *leaseIssuer) complete(ctx context.Context, resp *Response) error {
 	return nil
 }
 
-// replaced reports whether Act changed the revocation data. Until complete stores it, only the engine can revoke the secret.
-func (c *completion) replaced() bool {
+// revokeDataChanged reports whether Act changed the revocation data. Until complete stores it, only the engine can revoke the secret.
+func (c *completion) revokeDataChanged() bool {
 	return subtle.ConstantTimeCompare(c.stored, c.asked.Revoke) == 0
 }
 
@@ -73,7 +73,7 @@ func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) 
 	if err != nil {
 		return err
 	}
-	if rec == nil && c.replaced() {
+	if rec == nil && c.revokeDataChanged() {
 		return errors.New("the secret's lease was revoked during the request")
 	}
 

@@ -27,21 +27,21 @@ func NewNamespaceDeleter(g *Gateway, leases *LeaseRevoker) *NamespaceDeleter {
 // progress is stored, so the next active node can resume. It first revokes tokens and leases, and disables mounts.
 // It deletes the remaining keys only when the leases are revoked in their external systems and the mounts' data is gone.
 func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
-	gone := 0
+	deleted := 0
 	for id, err := range namespace.Doomed(ctx, d.store) {
 		if err != nil {
-			return gone, err
+			return deleted, err
 		}
 
 		done, err := d.delete(ctx, id)
 		if err != nil {
-			return gone, fmt.Errorf("gateway: delete a namespace: %w", err)
+			return deleted, fmt.Errorf("gateway: delete a namespace: %w", err)
 		}
 		if done {
-			gone++
+			deleted++
 		}
 	}
-	return gone, nil
+	return deleted, nil
 }
 
 func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, err error) {

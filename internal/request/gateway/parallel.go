@@ -9,13 +9,13 @@ func forEachConcurrently[T any](items []T, do func(T) error) error {
 	errs := make(chan error, workersPerSystem)
 	for range min(workersPerSystem, len(items)) {
 		go func() {
-			var failed error
+			var lastErr error
 			for it := range next {
 				if err := do(it); err != nil {
-					failed = err
+					lastErr = err
 				}
 			}
-			errs <- failed
+			errs <- lastErr
 		}()
 	}
 
@@ -24,11 +24,11 @@ func forEachConcurrently[T any](items []T, do func(T) error) error {
 	}
 	close(next)
 
-	var failed error
+	var lastErr error
 	for range min(workersPerSystem, len(items)) {
 		if err := <-errs; err != nil {
-			failed = err
+			lastErr = err
 		}
 	}
-	return failed
+	return lastErr
 }

@@ -17,13 +17,13 @@ func checkPublicLimits(v *visit) error {
 	case len(v.req.Body) > maxPublicBytes:
 		return engine.Errorf(engine.TooLarge,
 			"the request body exceeds the limit of %d bytes for a request without a token", maxPublicBytes)
-	case overPublicValues(v):
+	case exceedsPublicValueLimit(v):
 		return engine.Errorf(engine.TooLarge,
 			"the body and query together contain more than %d values, the limit for a request without a token", maxPublicValues)
 	}
 	return nil
 }
 
-func overPublicValues(v *visit) bool {
+func exceedsPublicValueLimit(v *visit) bool {
 	return engine.CountValues(v.req.Body)+len(v.query()) > maxPublicValues
 }

@@ -104,18 +104,18 @@ func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 		return ""
 	}
 
-	own := *v
-	own.Tx = storage.Begin(l.store) // these reads must not make the request conflict
-	if err := l.places.authenticateCaller(ctx, &own); err != nil {
+	scratch := *v
+	scratch.Tx = storage.Begin(l.store) // these reads must not make the request conflict
+	if err := l.places.authenticateCaller(ctx, &scratch); err != nil {
 		return ""
 	}
-	if own.Token.EntityID == "" {
+	if scratch.Token.EntityID == "" {
 		return ""
 	}
 
-	caller, err := own.Home.Identities.Caller(ctx, own.Tx, own.Token.EntityID) // follows entity merges
+	caller, err := scratch.Home.Identities.Caller(ctx, scratch.Tx, scratch.Token.EntityID) // follows entity merges
 	if err != nil {
-		return own.Token.EntityID
+		return scratch.Token.EntityID
 	}
 	return caller.Entity.ID
 }

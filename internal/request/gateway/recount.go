@@ -35,13 +35,13 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 		return 0, err
 	}
 
-	due := false
+	recountDue := false
 	for _, rule := range rules.All {
 		if rule.Type == quota.LeaseCount && !rule.Counted {
-			due = true
+			recountDue = true
 		}
 	}
-	if !rules.Has(quota.LeaseCount) || !due {
+	if !rules.Has(quota.LeaseCount) || !recountDue {
 		return r.quotas.Sweep(ctx, r.store)
 	}
 
@@ -205,16 +205,16 @@ func (r *recounter) recountLease(ctx context.Context, tx *storage.Tx, n *namespa
 	return true, lease.Open(n.ID).Mark(tx, rec, mark)
 }
 
-// reassignMark returns the mark of the quota that now applies. moved reports whether have belongs to a different quota.
+// reassignMark returns the mark of the quota that now applies. moved reports whether oldMark belongs to a different quota.
 func (r *recounter) reassignMark(
-	ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string,
+	ctx context.Context, tx *storage.Tx, oldMark, ns, mount, path, role string,
 ) (mark string, moved bool, err error) {
 	rule, err := r.counter.rule(ctx, tx, ns, mount, path, role)
 	if err != nil {
-		return have, false, err
+		return oldMark, false, err
 	}
-	if quota.Holds(have, rule) {
-		return have, false, nil
+	if quota.Holds(oldMark, rule) {
+		return oldMark, false, nil
 	}
 
 	if rule != nil {

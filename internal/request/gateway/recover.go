@@ -169,7 +169,7 @@ func (v snapshotVisit) recoveryMarker() string {
 // dryRun runs a recovery in a transaction that is never committed. It reports the live value as already recovered
 // if the newest entry that the engine read to find that value has the marker's version.
 func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, from engine.Source) (*engine.Response, error) {
-	marker, err := v.Tx.Version(ctx, v.recoveryMarker())
+	markerVersion, err := v.Tx.Version(ctx, v.recoveryMarker())
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, fro
 
 	recovered := false
 	from.Compared = func(live, _ []byte) {
-		recovered = live != nil && marker != 0 && reads.newest == marker
+		recovered = live != nil && markerVersion != 0 && reads.newest == markerVersion
 	}
 	result, err := recovery.Recover(ctx, req, from)
 	if err != nil {

@@ -23,9 +23,9 @@ func (r *LeaseRevoker) Renew(
 	}
 
 	latestExpiry := time.Unix(rec.Issued+rec.Max, -rec.IssuedEarly) // Issued is rounded up by IssuedEarly nanoseconds
-	left := latestExpiry.Sub(now)
+	maxRemaining := latestExpiry.Sub(now)
 	requested := cmp.Or(increment, time.Duration(rec.TTL)*time.Second)
-	ttl := min(requested, left)
+	ttl := min(requested, maxRemaining)
 
 	m := in.Routing.ByUUID(rec.Mount)
 	if m == nil {
@@ -34,23 +34,23 @@ func (r *LeaseRevoker) Renew(
 	if e, ok := m.Engine.(engine.LeaseRenewer); ok {
 		storage.MarkExternal(ctx)
 		req := leaseRequest(tx, in.Here.ID, m, rec, increment, memo)
-		got, err := e.RenewLease(ctx, req, engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
+		renewed, err := e.RenewLease(ctx, req, engine.Lease{TTL: ttl, MaxTTL: maxRemaining, Renewable: true, Revoke: rec.Revoke})
 		if err != nil {
 			return nil, err
 		}
 
-		rec.Renewable = got.Renewable
+		rec.Renewable = renewed.Renewable
 		if m.Entry.Plugin != nil {
-			rec.Revoke = got.Revoke
+			rec.Revoke = renewed.Revoke
 		}
-		if got.MaxTTL > 0 {
-			left = min(left, got.MaxTTL)
+		if renewed.MaxTTL > 0 {
+			maxRemaining = min(maxRemaining, renewed.MaxTTL)
 		}
-		ttl = min(got.TTL, left)
+		ttl = min(renewed.TTL, maxRemaining)
 	}
 
 	var warnings []string
-	if requested > left {
+	if requested > maxRemaining {
 		warnings = []string{lease.CappedWarning(requested, ttl)}
 	}
 	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now, ttl)

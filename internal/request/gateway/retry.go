@@ -107,12 +107,12 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 	}
 
 	// Take turns with the other requests for this path.
-	path, forget := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
-	defer forget()
-	if err := acquire(ctx, path); err != nil {
+	ownLock, dropLock := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
+	defer dropLock()
+	if err := acquire(ctx, ownLock); err != nil {
 		return err
 	}
-	defer func() { <-path }()
+	defer func() { <-ownLock }()
 	if done, err := tryUpTo(ctx, pathAttempts-freeAttempts, do); done {
 		return err
 	}
@@ -121,17 +121,17 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 	if err := acquire(ctx, l.common); err != nil {
 		return err
 	}
-	holding, release := context.WithTimeout(ctx, longestHold)
+	holdCtx, release := context.WithTimeout(ctx, longestHold)
 	defer release()
-	context.AfterFunc(holding, func() { <-l.common })
+	context.AfterFunc(holdCtx, func() { <-l.common })
 	if done, err := tryUpTo(ctx, lockedAttempts-pathAttempts, do); done {
 		return err
 	}
 
 	// As a last resort, make new writes yield to this request.
-	starving, stop := context.WithTimeout(ctx, longestHold)
+	starvingCtx, stop := context.WithTimeout(ctx, longestHold)
 	defer stop()
-	ended := starving.Done()
+	ended := starvingCtx.Done()
 	l.starving.Store(&ended)
 	defer l.starving.CompareAndSwap(&ended, nil)
 	_, err := tryUpTo(ctx, storage.MaxAttempts-lockedAttempts, do)

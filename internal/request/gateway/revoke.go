@@ -44,10 +44,10 @@ type LeaseRevoker struct {
 	stop     context.CancelCauseFunc
 	detached sync.WaitGroup // the attempts that requests started; added to under mu
 
-	mu      sync.Mutex
-	woken   []chan struct{}
-	settled map[string]bool          // disabled mounts whose leases are all queued for revocation
-	acting  map[string]chan struct{} // leases, by ID, whose secret is being created; closed when that is done
+	mu           sync.Mutex
+	woken        []chan struct{}
+	queuedMounts map[string]bool          // disabled mounts whose leases are all queued for revocation
+	creating     map[string]chan struct{} // leases, by ID, whose secret is being created; closed when that is done
 }
 
 // NewLeaseRevoker takes an unsealed barrier and the root namespace's token store. quotas and registry may be nil.
@@ -55,15 +55,15 @@ func NewLeaseRevoker(
 	store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store,
 	quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
 	r := &LeaseRevoker{
-		store:    store,
-		mounts:   mounts,
-		plugins:  plugins,
-		tokens:   tokens,
-		quotas:   quotas,
-		logger:   logger,
-		failures: registry.Counter("expire.lease_expiration.error"),
-		settled:  map[string]bool{},
-		acting:   map[string]chan struct{}{},
+		store:        store,
+		mounts:       mounts,
+		plugins:      plugins,
+		tokens:       tokens,
+		quotas:       quotas,
+		logger:       logger,
+		failures:     registry.Counter("expire.lease_expiration.error"),
+		queuedMounts: map[string]bool{},
+		creating:     map[string]chan struct{}{},
 	}
 
 	r.stopped, r.stop = context.WithCancelCause(context.Background())
@@ -177,12 +177,12 @@ func (r *LeaseRevoker) blockRevocation(id string) (done func()) {
 	created := make(chan struct{})
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.acting[id] = created
+	r.creating[id] = created
 
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		delete(r.acting, id)
+		delete(r.creating, id)
 		close(created)
 	}
 }
@@ -190,7 +190,7 @@ func (r *LeaseRevoker) blockRevocation(id string) (done func()) {
 // awaitCreation waits until the secret of the lease id is created, for at most revokeTimeout.
 func (r *LeaseRevoker) awaitCreation(ctx context.Context, id string) {
 	r.mu.Lock()
-	created := r.acting[id]
+	created := r.creating[id]
 	r.mu.Unlock()
 	if created == nil {
 		return
@@ -252,16 +252,16 @@ func (r *LeaseRevoker) revokeAndCommit(
 		return nil, nil
 	}
 
-	cause := r.revoke(ctx, tx, ns, rec, memo)
+	revokeErr := r.revoke(ctx, tx, ns, rec, memo)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if errors.Is(cause, storage.ErrConflict) { // not a failure of the external system
-		return nil, cause
+	if errors.Is(revokeErr, storage.ErrConflict) { // not a failure of the external system
+		return nil, revokeErr
 	}
-	if cause != nil {
+	if revokeErr != nil {
 		r.failures.Add(1)
-		return r.commitFailure(ctx, book, id, due, cause)
+		return r.commitFailure(ctx, book, id, due, revokeErr)
 	}
 
 	book.Remove(tx, rec)

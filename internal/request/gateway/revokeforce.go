@@ -79,13 +79,13 @@ func (f *forcedRevocation) tryAll(ctx context.Context, ids []string) error {
 	bySystem := map[string][]string{}
 	var tokens []string
 	for _, id := range ids {
-		rec, tok, err := lease.Open(f.ns).Get(ctx, r.store, id)
+		rec, tokenID, err := lease.Open(f.ns).Get(ctx, r.store, id)
 		if err != nil {
 			return err
 		}
 
 		switch {
-		case tok != "":
+		case tokenID != "":
 			tokens = append(tokens, id)
 		case rec != nil:
 			system := r.systemOf(ctx, f.ns, rec)
@@ -98,28 +98,28 @@ func (f *forcedRevocation) tryAll(ctx context.Context, ids []string) error {
 		go func() { errs <- f.trySystem(ctx, ids) }()
 	}
 
-	failed := forEachConcurrently(tokens, func(id string) error { return f.revokeToken(ctx, id) })
+	lastErr := forEachConcurrently(tokens, func(id string) error { return f.revokeToken(ctx, id) })
 	for range bySystem {
 		if err := <-errs; err != nil {
-			failed = err
+			lastErr = err
 		}
 	}
-	return failed
+	return lastErr
 }
 
 // trySystem tries the leases of one system. Once that system hangs, it removes the rest without trying them.
 func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
-	responsive, cancel := context.WithCancelCause(ctx)
+	untilHung, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	hung := time.AfterFunc(hungLimit, func() { cancel(errHung) })
-	defer hung.Stop()
+	hungTimer := time.AfterFunc(hungLimit, func() { cancel(errHung) })
+	defer hungTimer.Stop()
 
 	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
-		rec, err := f.revoker.revokeDetached(responsive, f.ns, id, lease.Revocation{Essential: true})
+		rec, err := f.revoker.revokeDetached(untilHung, f.ns, id, lease.Revocation{Essential: true})
 		systemResponded := err == nil || time.Since(start) < promptRefusal
 		if systemResponded {
-			hung.Reset(hungLimit)
+			hungTimer.Reset(hungLimit)
 		}
 
 		if engineFailed(rec, err) || errors.Is(err, errHung) {

@@ -99,7 +99,7 @@ func (p *progress) requeueIfFailed(ctx context.Context, tx *storage.Tx, book *le
 // It reports whether none is left, and the mount's plugin has finished its work.
 func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bool, error) {
 	r.mu.Lock()
-	queued := r.settled[e.UUID]
+	queued := r.queuedMounts[e.UUID]
 	r.mu.Unlock()
 	if !queued {
 		if err := r.revokeIssuedBy(ctx, ns, e); err != nil {
@@ -122,10 +122,10 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if done {
-		delete(r.settled, e.UUID)
+		delete(r.queuedMounts, e.UUID)
 		r.mounts.Dismiss(e.UUID)
 	} else {
-		r.settled[e.UUID] = true
+		r.queuedMounts[e.UUID] = true
 	}
 	return done, nil
 }

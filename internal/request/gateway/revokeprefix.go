@@ -24,7 +24,7 @@ type selection struct {
 // QueueRevocation revokes the token with that ID, or queues the lease with that ID, or does both for everything under id. It
 // does so in tx as far as one transaction allows, and leaves the rest to SweepLater.
 func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, id string) error {
-	rec, tok, err := lease.Open(ns).Get(ctx, tx, id)
+	rec, tokenID, err := lease.Open(ns).Get(ctx, tx, id)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 		return errTrial
 	}
 
-	if rec != nil || tok != "" {
+	if rec != nil || tokenID != "" {
 		return selection{ns: ns}.revokeOrQueue(ctx, r, tx, id)
 	}
 
@@ -146,11 +146,11 @@ func (s selection) revokeBatch(ctx context.Context, r *LeaseRevoker, tx *storage
 // otherwise conflict with the sweeper's work on every lease that is already queued.
 func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (bool, error) {
 	now := time.Now()
-	rec, tok, err := lease.Open(s.ns).Get(ctx, r.store, id)
+	rec, tokenID, err := lease.Open(s.ns).Get(ctx, r.store, id)
 	if err != nil {
 		return false, err
 	}
-	if rec == nil && tok == "" {
+	if rec == nil && tokenID == "" {
 		return false, nil
 	}
 
@@ -169,24 +169,24 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 	}
 
 	// Skip what was issued after the request. The time alone does not prove that, because the nodes' clocks differ.
-	newer, err := lease.Open(s.ns).WrittenSince(ctx, r.store, id, *s.request)
+	writtenSinceRequest, err := lease.Open(s.ns).WrittenSince(ctx, r.store, id, *s.request)
 	if err != nil {
 		return true, err
 	}
-	if !newer {
+	if !writtenSinceRequest {
 		return true, nil
 	}
 
 	if isLease {
 		return !rec.Over(now) && !rec.IssuedAt().After(s.request.Time), nil
 	}
-	created, err := token.CreatedAt(ctx, storage.Begin(r.store), r.tokens.At(s.ns), tok)
+	created, err := token.CreatedAt(ctx, storage.Begin(r.store), r.tokens.At(s.ns), tokenID)
 	return !created.After(s.request.Time), err
 }
 
 // revokeOrQueue revokes the token id, or queues the lease id.
 func (s selection) revokeOrQueue(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
-	rec, tok, err := lease.Open(s.ns).Get(ctx, tx, id)
+	rec, tokenID, err := lease.Open(s.ns).Get(ctx, tx, id)
 	if err != nil {
 		return err
 	}
@@ -194,8 +194,8 @@ func (s selection) revokeOrQueue(ctx context.Context, r *LeaseRevoker, tx *stora
 	switch {
 	case rec != nil:
 		return lease.Open(s.ns).Requeue(tx, rec)
-	case tok != "":
-		_, err := r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tok, s.mount)
+	case tokenID != "":
+		_, err := r.tokens.At(s.ns).RevokeByID(ctx, tx, pathOf(id), tokenID, s.mount)
 		return err
 	}
 	return nil

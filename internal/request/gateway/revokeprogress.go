@@ -67,7 +67,7 @@ func (p *progress) update(ctx context.Context) error {
 	var pending []string
 	var failed, dropped []failure
 	for _, id := range p.remaining() {
-		rec, tok, err := book.Get(ctx, store, id)
+		rec, tokenID, err := book.Get(ctx, store, id)
 		if err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (p *progress) update(ctx context.Context) error {
 		switch {
 		case rec != nil && rec.Error != "" && allQueued:
 			failed = append(failed, failure{id, rec.Error})
-		case rec != nil || tok != "":
+		case rec != nil || tokenID != "":
 			pending = append(pending, id)
 		default: // it is gone: revoked, or removed by force
 			if cause, ok := p.revoker.abandoned.cause(id); ok {
@@ -101,15 +101,15 @@ func (p *progress) remaining() []string {
 
 // await waits until no lease is pending. It returns errStalled if none was revoked for the duration stall.
 func (p *progress) await(ctx context.Context, stall time.Duration) error {
-	advanced := time.Now()
+	lastProgress := time.Now()
 	for pause := time.Millisecond; ; pause = timing.NextBackoff(pause, time.Millisecond, 5*settlePause) {
 		start := time.Now()
-		before := p.revoked()
+		revokedBefore := p.revoked()
 		if err := p.update(context.WithoutCancel(ctx)); err != nil {
 			return err
 		}
-		if p.revoked() > before {
-			advanced = time.Now()
+		if p.revoked() > revokedBefore {
+			lastProgress = time.Now()
 		}
 
 		switch {
@@ -117,7 +117,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case time.Since(advanced) >= stall:
+		case time.Since(lastProgress) >= stall:
 			return errStalled
 		}
 
@@ -138,7 +138,7 @@ func (p *progress) result(cause error) error {
 	text := p.describeCounts()
 	if cause != nil {
 		kind = interruptionKind(cause)
-		text += " The request stopped waiting because " + interruption(cause) + "."
+		text += " The request stopped waiting because " + describeInterruption(cause) + "."
 	}
 
 	text += " " + p.describeRemaining()
@@ -198,7 +198,7 @@ func (p *progress) describeRemaining() string {
 		parts = append(parts, describeFailures(p.failed))
 	}
 	if len(p.pending) > 0 {
-		parts = append(parts, "Unfinished: "+firstOf(p.pending)+".")
+		parts = append(parts, "Unfinished: "+abbreviateIDs(p.pending)+".")
 	}
 	return strings.Join(parts, " ")
 }
@@ -213,10 +213,10 @@ func describeFailures(failures []failure) string {
 	if !strings.HasSuffix(cause, lease.Ellipsis) {
 		cause += "."
 	}
-	return fmt.Sprintf("Failed: %s. First error: %s", firstOf(ids), cause)
+	return fmt.Sprintf("Failed: %s. First error: %s", abbreviateIDs(ids), cause)
 }
 
-func firstOf(ids []string) string {
+func abbreviateIDs(ids []string) string {
 	if len(ids) <= namedLeases {
 		return strings.Join(ids, ", ")
 	}
@@ -231,7 +231,7 @@ func interruptionKind(cause error) engine.Kind {
 	return engine.Unavailable
 }
 
-func interruption(cause error) string {
+func describeInterruption(cause error) string {
 	switch {
 	case errors.Is(cause, context.DeadlineExceeded):
 		return "it reached its time limit"

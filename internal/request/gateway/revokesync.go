@@ -22,11 +22,11 @@ const (
 // whatever happens to the request. The returned function waits for the result, and is nil if no wait is needed.
 func (r *LeaseRevoker) StartRevocation(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error) {
 	book := lease.Open(ns)
-	rec, tok, err := book.Get(ctx, tx, id)
+	rec, tokenID, err := book.Get(ctx, tx, id)
 	if err != nil {
 		return nil, err
 	}
-	if tok != "" {
+	if tokenID != "" {
 		return nil, r.QueueRevocation(ctx, tx, ns, id)
 	}
 
@@ -69,7 +69,7 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	}
 	if err != nil {
 		unconfirmed := engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. "+
-			"The server continues it in the background", id, interruption(err))
+			"The server continues it in the background", id, describeInterruption(err))
 		return nil, p.partialError(unconfirmed, err)
 	}
 	return nil, nil

@@ -72,9 +72,9 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 
 func newMFARequirement(id string, requirements []mfa.Constraint) *openapi.MFARequirement {
 	out := &openapi.MFARequirement{RequestID: id, Constraints: map[string]openapi.MFAConstraint{}}
-	for _, n := range requirements {
+	for _, required := range requirements {
 		c := openapi.MFAConstraint{Any: []openapi.MFAMethod{}}
-		for _, o := range n.Options { // clients offer the first method
+		for _, o := range required.Options { // clients offer the first method
 			c.Any = append(c.Any, openapi.MFAMethod{
 				Type:         o.Type(),
 				ID:           o.ID,
@@ -84,9 +84,9 @@ func newMFARequirement(id string, requirements []mfa.Constraint) *openapi.MFAReq
 			})
 		}
 
-		name := n.Name
+		name := required.Name
 		if _, taken := out.Constraints[name]; taken { // an enforcement in another namespace has the same name
-			name += " (" + n.Namespace + ")"
+			name += " (" + required.Namespace + ")"
 		}
 		out.Constraints[name] = c
 	}

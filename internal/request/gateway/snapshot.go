@@ -156,13 +156,13 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, snapshot *loadedsna
 		return err
 	}
 
-	switch now := v.Mount.Entry; {
+	switch current := v.Mount.Entry; {
 	case v.Routing.Has(old.UUID) || inUse:
 		return engine.Invalidf("the mount %s has been moved since the snapshot was taken: use the mount's current path", old.Path)
-	case old.Type != now.Type:
+	case old.Type != current.Type:
 		return engine.Invalidf("the mount at %s has type %s in the snapshot, but a different type now: "+
 			"enable a mount of the original type at that path", old.Path, old.Type)
-	case old.Options["version"] == "2" && now.Options["version"] != "2":
+	case old.Options["version"] == "2" && current.Options["version"] != "2":
 		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
 	}
 	return nil

@@ -11,10 +11,10 @@ import (
 
 // unsupportedParameter is a Vault or OpenBao parameter that no route here declares, and that is not safe to ignore.
 type unsupportedParameter struct {
-	mountTypes []string // nil: all. "TYPE/ROUTE" is one route of a type
-	names      []string
-	accepted   string // a value that matches the actual behavior; zero values pass too, except with onlyNull and onlyTrue
-	advice     string
+	appliesTo []string // nil: all. "TYPE/ROUTE" is one route of a type
+	names     []string
+	accepted  string // a value that matches the actual behavior; zero values pass too, except with onlyNull and onlyTrue
+	advice    string
 }
 
 // These are the accepted values of parameters whose zero value is a restriction.
@@ -97,7 +97,7 @@ func refuseUnsupported(v *visit) error {
 	mountType := v.Mount.Entry.Type
 	route := mountType + "/" + v.route.Path
 	for _, p := range unsupportedParameters() {
-		applies := p.mountTypes == nil || slices.Contains(p.mountTypes, mountType) || slices.Contains(p.mountTypes, route)
+		applies := p.appliesTo == nil || slices.Contains(p.appliesTo, mountType) || slices.Contains(p.appliesTo, route)
 		if !applies {
 			continue
 		}

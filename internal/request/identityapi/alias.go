@@ -22,8 +22,8 @@ type aliasInput struct {
 	Issuer     string             `param:"issuer" help:"The external system that issued external_id. It can only be set at creation."`
 }
 
-// takeExternal sets the external ID and issuer of a new alias. They cannot change later.
-func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
+// applyExternalID sets the external ID and issuer of a new alias. They cannot change later.
+func (in *aliasInput) applyExternalID(a *identity.Alias, exists bool) error {
 	id := cmp.Or(in.ExternalID, a.ExternalID)
 	issuer := cmp.Or(in.Issuer, a.Issuer)
 	changes := id != a.ExternalID || issuer != a.Issuer
@@ -106,7 +106,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	if err != nil {
 		return nil, err
 	}
-	if err := in.takeExternal(&a, owner != nil); err != nil {
+	if err := in.applyExternalID(&a, owner != nil); err != nil {
 		return nil, err
 	}
 

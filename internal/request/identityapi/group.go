@@ -19,19 +19,23 @@ type groupInput struct {
 
 // https://developer.hashicorp.com/vault/api-docs/secret/identity/group
 func groupRoutes() []engine.Route {
-	rest := param.Fields[groupInput]()
+	settings := param.Fields[groupInput]()
 	matchingID := engine.Field{Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}
-	byID := append([]engine.Field{idField, nameField}, rest...)
-	byName := append([]engine.Field{foldedField, matchingID}, rest...)
-	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
-	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
+	byID := append([]engine.Field{idField, nameField}, settings...)
+	byName := append([]engine.Field{foldedField, matchingID}, settings...)
+	createResponses := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
+	itemResponses := engine.Answers{
+		engine.Read:   groupInfo{},
+		engine.Update: engine.Maybe{Data: groupMade{}},
+		engine.Delete: engine.Nothing{},
+	}
 
 	return []engine.Route{
 		{
 			Path:    "group",
 			Help:    "Create a group, or update one by ID or name.",
 			Fields:  byID,
-			Answers: made,
+			Answers: createResponses,
 			Write:   call.Handle(writeGroup),
 		},
 		{
@@ -46,7 +50,7 @@ func groupRoutes() []engine.Route {
 			Path:    "group/id/{id}",
 			Help:    "Read, update or delete a group by ID.",
 			Fields:  byID,
-			Answers: one,
+			Answers: itemResponses,
 			AnyNode: true,
 			Read:    call.Handle(readGroup(groupByID)),
 			Write:   call.Handle(writeGroup),
@@ -64,7 +68,7 @@ func groupRoutes() []engine.Route {
 			Path:    "group/name/{name...}",
 			Help:    "Read, write or delete a group by name.",
 			Fields:  byName,
-			Answers: one,
+			Answers: itemResponses,
 			AnyNode: true,
 			Read:    call.Handle(readGroup(groupByName)),
 			Write:   call.Handle(writeGroupByName),

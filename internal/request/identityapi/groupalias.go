@@ -89,11 +89,11 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	}
 
 	if groupID == "" {
-		own := identity.NewGroup("", true)
-		if err := c.Identities.PutGroup(ctx, c.Tx, nil, own); err != nil {
+		created := identity.NewGroup("", true)
+		if err := c.Identities.PutGroup(ctx, c.Tx, nil, created); err != nil {
 			return nil, err
 		}
-		groupID = own.ID
+		groupID = created.ID
 	}
 	if err := c.Identities.PutGroupAlias(ctx, c.Tx, groupID, a); err != nil {
 		return nil, err

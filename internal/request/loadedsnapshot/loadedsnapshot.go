@@ -89,7 +89,7 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 	}
 
 	err = s.unpackEntry(e, r)
-	return s.result(e, err)
+	return s.statusOrUnload(e, err)
 }
 
 // Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, the status is Loading.
@@ -119,7 +119,7 @@ func (s *Slot) Fetch(
 	case <-time.After(wait):
 	case <-ctx.Done():
 	}
-	return s.result(e, err)
+	return s.statusOrUnload(e, err)
 }
 
 // reserve puts a new entry into the slot. It replaces only one that has failed.
@@ -195,8 +195,8 @@ func (s *Slot) recordFailure(e *entry, err error) error {
 	return err
 }
 
-// result returns the outcome of loading e. On error it unloads e, because the client already has the error.
-func (s *Slot) result(e *entry, err error) (Status, error) {
+// statusOrUnload returns the outcome of loading e. On error it unloads e, because the client already has the error.
+func (s *Slot) statusOrUnload(e *entry, err error) (Status, error) {
 	if err != nil {
 		err = s.recordFailure(e, err)
 		s.Unload(e.status.ID)

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
-// indexEntry is the size of an index entry: the record's offset (8 bytes), and the lengths of its key and value (4 each).
-const indexEntry = 16
+// indexEntrySize is the size of an index entry: the record's offset (8 bytes), and the lengths of its key and value (4 each).
+const indexEntrySize = 16
 
 // table is a sorted list of keys and values in two unlinked files, which disappear with the process.
 // A lookup is a binary search on disk, so memory does not grow with the table. After flush it is safe for concurrent use.
@@ -37,7 +37,7 @@ func newTable(dir string) (*table, error) {
 
 // add appends a record. Keys must ascend.
 func (t *table) add(key string, value []byte) error {
-	entry := binary.BigEndian.AppendUint64(make([]byte, 0, indexEntry), t.size)
+	entry := binary.BigEndian.AppendUint64(make([]byte, 0, indexEntrySize), t.size)
 	entry = binary.BigEndian.AppendUint32(entry, uint32(len(key)))
 	entry = binary.BigEndian.AppendUint32(entry, uint32(len(value)))
 
@@ -60,8 +60,8 @@ func (t *table) close() {
 
 // record returns the key of record i, and a reader of its value.
 func (t *table) record(i int) (string, *io.SectionReader, error) {
-	var entry [indexEntry]byte
-	if _, err := t.index.ReadAt(entry[:], int64(i)*indexEntry); err != nil {
+	var entry [indexEntrySize]byte
+	if _, err := t.index.ReadAt(entry[:], int64(i)*indexEntrySize); err != nil {
 		return "", nil, err
 	}
 

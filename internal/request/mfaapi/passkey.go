@@ -74,16 +74,16 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 		m.Passkeys = param.New[mfa.PasskeyConfig]()
 	}
 
-	domain := m.Passkeys.ID
+	oldDomain := m.Passkeys.ID
 	if err := param.Update(req.Data, m.Passkeys); err != nil {
 		return nil, err
 	}
 	if err := m.Passkeys.Normalize(); err != nil {
 		return nil, err
 	}
-	if domain != "" && m.Passkeys.ID != domain {
+	if oldDomain != "" && m.Passkeys.ID != oldDomain {
 		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to that domain: "+
-			"create a new method for %q", domain, m.Passkeys.ID)
+			"create a new method for %q", oldDomain, m.Passkeys.ID)
 	}
 
 	m.Name = m.Passkeys.Name
@@ -94,7 +94,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(login *loginState, m mfa.Method) (any, error) {
-			return login.person.Challenge(ctx, m, login.needs, login.Pending, create)
+			return login.person.Challenge(ctx, m, login.constraints, login.Pending, create)
 		})
 	}
 }

@@ -108,7 +108,7 @@ func generate(
 
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(login *loginState, m mfa.Method) (any, error) {
-		return login.person.BeginTOTP(ctx, m, login.needs, login.Pending)
+		return login.person.BeginTOTP(ctx, m, login.constraints, login.Pending)
 	})
 }
 

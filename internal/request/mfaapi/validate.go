@@ -40,7 +40,7 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 
-	if err := a.guard.Check(ctx, login.person, login.needs, codes, login.Pending); err != nil {
+	if err := a.guard.Check(ctx, login.person, login.constraints, codes, login.Pending); err != nil {
 		return nil, err
 	}
 	mfa.DeletePending(req.Storage, login.id)
@@ -57,9 +57,9 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 // loginState is a pending login with its user's current state and MFA constraints.
 type loginState struct {
 	*mfa.Pending
-	id     string
-	person mfa.Person
-	needs  []mfa.Constraint
+	id          string
+	person      mfa.Person
+	constraints []mfa.Constraint
 }
 
 // loadPendingLogin works for requests to both sys/ and identity/, because those mounts share storage.

@@ -111,7 +111,7 @@ func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, 
 
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		apiPath := "sys/config/auditing/request-headers/" + name
-		if ns.moved {
+		if ns.isMovedRoot {
 			alwaysRecorded := slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name)
 			if !alwaysRecorded {
 				r.report.AddLoss(apiPath, reasonClusterWide)

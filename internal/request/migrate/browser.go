@@ -73,14 +73,14 @@ func (r *importRun) importUIHeaders(ctx context.Context, ns *oldNamespace, w *ba
 // importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function applies the setting, and returns
 // false if the cluster already has a different value.
 func (r *importRun) importBrowserSetting(
-	ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool,
+	ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, validationErr error, set func(*browser.Settings) bool,
 ) error {
-	if ns.moved {
+	if ns.isMovedRoot {
 		r.report.AddLoss(apiPath, reasonClusterWide)
 		return nil
 	}
-	if invalid != nil {
-		r.report.AddLoss(apiPath, "not imported: "+invalid.Error())
+	if validationErr != nil {
+		r.report.AddLoss(apiPath, "not imported: "+validationErr.Error())
 		return nil
 	}
 

@@ -91,8 +91,8 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 		return err
 	}
 
-	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, moved: true}}
-	old := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
+	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, isMovedRoot: true}}
+	oldTables := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
 	for _, n := range tree.Namespaces {
 		if n.Root() || n.Deleting {
 			continue
@@ -104,11 +104,11 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 			return err
 		}
 		p.namespaces = append(p.namespaces, ns)
-		old[ns] = tables[n.ID]
+		oldTables[ns] = tables[n.ID]
 	}
 
 	for _, ns := range p.namespaces {
-		if err := p.planMountTable(ctx, ns, old[ns]); err != nil {
+		if err := p.planMountTable(ctx, ns, oldTables[ns]); err != nil {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 }
 
 func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) error {
-	if ns.moved {
+	if ns.isMovedRoot {
 		if err := p.openDestination(ctx, ns); err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 		if err := p.clearMountPath(ctx, ns, e); err != nil {
 			return err
 		}
-		if ns.moved {
+		if ns.isMovedRoot {
 			if err := ns.table.Add(e); err != nil {
 				return err
 			}

@@ -60,7 +60,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 // importsNamespace reports whether the plan includes the namespace that has this ID in the export.
 func (p *exportImporter) importsNamespace(nsID string) bool {
 	return slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool {
-		isOldRoot := ns.moved && nsID == namespace.RootID
+		isOldRoot := ns.isMovedRoot && nsID == namespace.RootID
 		return ns.id == nsID || isOldRoot
 	})
 }
@@ -107,7 +107,7 @@ func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 
 // importNamespaceRecord stores one record. rest is its key without the namespace prefix.
 func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
-	id, suffix := p.mapNamespace(nsID)
+	destID, leaseSuffix := p.mapNamespace(nsID)
 	part, name, _ := strings.Cut(rest, "/")
 	switch part {
 	case "mounts", "audit":
@@ -123,10 +123,10 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		if err := json.Unmarshal(value, &options); err != nil {
 			return engine.Invalidf("the options of the policy %q in the export are malformed", name)
 		}
-		p.policyOptions[id+"/"+name] = options
+		p.policyOptions[destID+"/"+name] = options
 		return nil
 	case "policy":
-		return p.importExportedPolicy(ctx, w, id, name, string(value))
+		return p.importExportedPolicy(ctx, w, destID, name, string(value))
 	case "identity":
 		if strings.HasPrefix(name, "entity/id/") {
 			p.report.Counts["entities"]++
@@ -137,7 +137,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 	case "password-policy":
 		p.report.Counts["password policies"]++
 	case "token":
-		keep := p.keepsToken(nsID, name, value)
+		keep := p.triageTokenRecord(nsID, name, value)
 		if !keep {
 			return nil
 		}
@@ -150,15 +150,15 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 				return nil
 			}
 		}
-		rest += suffix
+		rest += leaseSuffix
 	}
 
-	return w.put(ctx, "ns/"+id+"/"+rest, value)
+	return w.put(ctx, "ns/"+destID+"/"+rest, value)
 }
 
-// keepsToken reports whether to import a record from a namespace's token store. From the old root namespace, only token roles are
+// triageTokenRecord reports whether to import a record from a namespace's token store. From the old root namespace, only token roles are
 // imported. It also counts tokens and roles for the report.
-func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
+func (p *exportImporter) triageTokenRecord(nsID, name string, value []byte) bool {
 	kind, id, _ := strings.Cut(name, "/")
 	switch kind {
 	case "role":
@@ -179,28 +179,28 @@ func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	return nsID != namespace.RootID
 }
 
-func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, id, name, text string) error {
+func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, destID, name, text string) error {
 	if name == policy.ResponseWrapping {
 		return nil
 	}
 
 	return w.runInBatch(ctx, func(tx *storage.Tx) error {
-		source := acl.Source{Text: text, Options: p.policyOptions[id+"/"+name].For(text)}
-		return p.storePolicy(ctx, tx, acl.Open(id, identity.Open(id)), name, source)
+		source := acl.Source{Text: text, Options: p.policyOptions[destID+"/"+name].For(text)}
+		return p.storePolicy(ctx, tx, acl.Open(destID, identity.Open(destID)), name, source)
 	})
 }
 
 // importLease stores a lease. A lease ID encodes its namespace, so the ID may get a suffix on import. For a token's lease, value is
 // empty.
 func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
-	id, suffix := p.mapNamespace(nsID)
+	destID, suffix := p.mapNamespace(nsID)
 	if len(value) == 0 {
 		lastSegment := leaseID[strings.LastIndexByte(leaseID, '/')+1:] // h<token ID>, or h<token ID>.<namespace>
 		tokenID, _, _ := strings.Cut(lastSegment, ".")
 		if p.isTokenDropped(strings.TrimPrefix(tokenID, "h"), nsID) {
 			return nil
 		}
-		return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID, nil)
+		return w.put(ctx, "ns/"+destID+"/lease/id/"+leaseID, nil)
 	}
 
 	var l lease.Lease
@@ -214,7 +214,7 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	if err != nil {
 		return err
 	}
-	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
+	return w.put(ctx, "ns/"+destID+"/lease/id/"+leaseID+suffix, text)
 }
 
 // importDueKey stores an entry of lease/due/, the index of expiry times and scheduled work. key is kind/time/item.

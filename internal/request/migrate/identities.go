@@ -46,11 +46,11 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 	}
 	prefix := ns.mounts[i].storagePrefix(ns)
 
-	members, err := r.importGroups(ctx, ns, w, prefix+"packer/group/buckets/")
+	groupsByEntity, err := r.importGroups(ctx, ns, w, prefix+"packer/group/buckets/")
 	if err != nil {
 		return err
 	}
-	local, err := r.readLocalAliases(prefix + "packer/local-aliases/buckets/")
+	localAliases, err := r.readLocalAliases(prefix + "packer/local-aliases/buckets/")
 	if err != nil {
 		return err
 	}
@@ -60,12 +60,12 @@ func (r *importRun) importIdentities(ctx context.Context, ns *oldNamespace) erro
 		if err != nil {
 			return err
 		}
-		for _, a := range local[e.ID] {
+		for _, a := range localAliases[e.ID] {
 			if _, listed := e.Find(a.ID); !listed {
 				e.Aliases = append(e.Aliases, a)
 			}
 		}
-		e.Groups = members[e.ID]
+		e.Groups = groupsByEntity[e.ID]
 
 		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importEntity(ctx, tx, ns, e.Entity) }); err != nil {
 			return err
@@ -152,16 +152,16 @@ func refuseImport(err error, label string) error {
 
 // importGroups returns the group IDs of each entity, by entity ID.
 func (r *importRun) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
-	all := map[string]*identity.Group{}
-	members := map[string][]string{}
+	groups := map[string]*identity.Group{}
+	groupsByEntity := map[string][]string{}
 	err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
-		g, ids, err := readGroup(message)
+		g, memberIDs, err := readGroup(message)
 		if err != nil {
 			return err
 		}
-		all[g.ID] = g
-		for _, id := range ids {
-			members[id] = append(members[id], g.ID)
+		groups[g.ID] = g
+		for _, id := range memberIDs {
+			groupsByEntity[id] = append(groupsByEntity[id], g.ID)
 		}
 		return nil
 	})
@@ -169,19 +169,19 @@ func (r *importRun) importGroups(ctx context.Context, ns *oldNamespace, w *batch
 		return nil, err
 	}
 
-	for _, g := range all { // the old server stores only each group's parents, not its member groups
-		g.Parents = slices.DeleteFunc(g.Parents, func(id string) bool { return all[id] == nil })
+	for _, g := range groups { // the old server stores only each group's parents, not its member groups
+		g.Parents = slices.DeleteFunc(g.Parents, func(id string) bool { return groups[id] == nil })
 		for _, id := range g.Parents {
-			all[id].Children = append(all[id].Children, g.ID)
+			groups[id].Children = append(groups[id].Children, g.ID)
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(all)) {
-		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, all[id]) }); err != nil {
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return r.importGroup(ctx, tx, ns, groups[id]) }); err != nil {
 			return nil, err
 		}
 	}
-	return members, nil
+	return groupsByEntity, nil
 }
 
 // countOrReport adds an imported object to the report's count for label. If err means that this server rejects the object, apiPath

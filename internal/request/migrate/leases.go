@@ -80,7 +80,7 @@ func (r *importRun) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease,
 		Renewable: old.Secret.Renewable,
 		Revoke:    revoke,
 	}
-	if ns.moved {
+	if ns.isMovedRoot {
 		l.ID += lease.Suffix(ns.id)
 	}
 	l.Max = r.maxTTL(e, l.Expires-l.Issued, seconds(old.Secret.MaxTTL))

@@ -32,14 +32,14 @@ func (r *importRun) importLockouts(ctx context.Context, ns *oldNamespace, w *bat
 			return nil
 		}
 
-		failed := time.Now().Unix()
-		_ = json.Unmarshal(value, &failed) // if the value cannot be parsed, the lockout starts now
+		lastFailure := time.Now().Unix()
+		_ = json.Unmarshal(value, &lastFailure) // if the value cannot be parsed, the lockout starts now
 		duration := defaultLockout
 		if tuned := owner.mounts[i].Config.Lockout; tuned != nil {
 			duration = cmp.Or(tuned.Duration, duration)
 		}
 
-		if until := time.Unix(failed, 0).Add(duration); until.After(time.Now()) {
+		if until := time.Unix(lastFailure, 0).Add(duration); until.After(time.Now()) {
 			locks = append(locks, lockout.Lock{Namespace: owner.id, Accessor: accessor, Alias: alias, Until: until})
 		}
 		return nil

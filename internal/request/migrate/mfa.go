@@ -178,8 +178,8 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 // importSecrets imports an entity's TOTP secrets. The old server's storage may still hold the TOTP keys of destroyed secrets,
 // so only the secrets in e.secrets are imported.
 func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *oldEntity) error {
-	for id, settings := range e.secrets {
-		m, ok := r.mfaMethods[id]
+	for methodID, settings := range e.secrets {
+		m, ok := r.mfaMethods[methodID]
 		if !ok {
 			continue // the method was deleted, or is already reported as not imported
 		}
@@ -187,7 +187,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 		var stored struct{ Key string }
 		for _, n := range r.namespaces { // the key is stored in the entity's namespace or in an ancestor
 			if stored.Key == "" && strings.HasPrefix(ns.path, n.path) {
-				if _, err := r.readJSON(n.prefix+"sys/mfa/totpkeys/"+id+"/"+e.ID, &stored); err != nil {
+				if _, err := r.readJSON(n.prefix+"sys/mfa/totpkeys/"+methodID+"/"+e.ID, &stored); err != nil {
 					return err
 				}
 			}

@@ -106,7 +106,7 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 
 	// Copy the mount's accessor, unless the old root namespace becomes a non-root namespace. In that case, this cluster's root
 	// namespace may already use that accessor.
-	if !ns.moved {
+	if !ns.isMovedRoot {
 		existing.Accessor = e.Accessor
 		existing.Description = e.Description
 	}

@@ -79,7 +79,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	if ns.adopted != nil { // not the old root namespace
 		return nil
 	}
-	if ns.moved {
+	if ns.isMovedRoot {
 		return r.reportQuotas()
 	}
 

@@ -32,12 +32,12 @@ type source struct {
 }
 
 type oldNamespace struct {
-	id, path string             // "root" and "", or "a1b2C3" and "team/"
-	prefix   string             // storage prefix: "", or "namespaces/<uuid>/"
-	adopted  *namespace.Adopted // nil for the old root namespace
-	moved    bool               // true if this is the old root namespace and the destination is not the root namespace
-	mounts   []*oldMount
-	table    mount.Table // the mount table after the import
+	id, path    string             // "root" and "", or "a1b2C3" and "team/"
+	prefix      string             // storage prefix: "", or "namespaces/<uuid>/"
+	adopted     *namespace.Adopted // nil for the old root namespace
+	isMovedRoot bool               // true if this is the old root namespace and the destination is not the root namespace
+	mounts      []*oldMount
+	table       mount.Table // the mount table after the import
 
 	policies   policyUse
 	tokens     *token.Store
@@ -227,7 +227,7 @@ func (r *source) readJSON(key string, out any) (bool, error) {
 
 // readNamespaces reads all namespaces, including nested ones, and their mount tables.
 func (r *source) readNamespaces() error {
-	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
+	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, isMovedRoot: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Method{}
 	r.namespaces = []*oldNamespace{root}
 	r.byID = map[string]*oldNamespace{namespace.RootID: root}

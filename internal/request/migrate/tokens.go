@@ -23,7 +23,7 @@ func (r *importRun) importTokensAndRoles(ctx context.Context, ns *oldNamespace) 
 	prefix := ns.prefix + "sys/token/"
 	w := &batchWriter{store: r.store}
 	importOrReport := r.importTokens
-	if ns.moved {
+	if ns.isMovedRoot {
 		importOrReport = r.reportMovedTokens
 	}
 	if err := importOrReport(ctx, ns, w); err != nil {

@@ -51,7 +51,7 @@ func (r *source) readTokenTree() error {
 				n.state = tokenRevoked
 			case !t.isWrappingToken() && ns.tokenWithholdReason(t.Path) != "":
 				n.state = tokenRevoked
-			case ns.moved, len(t.unknown) > 0:
+			case ns.isMovedRoot, len(t.unknown) > 0:
 				n.state = tokenWithheld
 			}
 			tree[r.tokenKey(t.ID)] = n

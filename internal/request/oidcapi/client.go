@@ -365,18 +365,19 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, engine.Invalidf("the assignment %q is built in and cannot be deleted", name)
 	}
 
-	var users []string
-	err := clients.forEach(ctx, req.Storage, func(user string, c *client) error {
+	var usedBy []string
+	err := clients.forEach(ctx, req.Storage, func(clientName string, c *client) error {
 		if slices.Contains(c.Assignments, name) {
-			users = append(users, user)
+			usedBy = append(usedBy, clientName)
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	if len(users) > 0 {
-		return nil, engine.Invalidf("the assignment %q cannot be deleted: it is used by these clients: %s", name, strings.Join(users, ", "))
+	if len(usedBy) > 0 {
+		return nil, engine.Invalidf("the assignment %q cannot be deleted: it is used by these clients: %s",
+			name, strings.Join(usedBy, ", "))
 	}
 
 	req.Storage.Delete(assignments.prefix + name)

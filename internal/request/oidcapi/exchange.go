@@ -87,7 +87,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 
-	app, basic, err := authenticateClient(ctx, req, in)
+	app, usedBasicAuth, err := authenticateClient(ctx, req, in)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	case app == nil || !p.allows(app.ID):
 		resp, err := errorResponse(http.StatusUnauthorized,
 			oauthError{"invalid_client", "the client is unknown, sent the wrong secret, or may not use this provider"})
-		if basic {
+		if usedBasicAuth {
 			resp.Raw.Header = http.Header{"Www-Authenticate": {`Basic realm="strongroom"`}}
 		}
 		return resp, err
@@ -119,18 +119,18 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	}
 
 	stored.Used = true // a refused exchange uses up the code too
-	allowed, err := stored.revalidate(ctx, c, req)
+	granted, err := stored.revalidate(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	if allowed == nil || !stored.matches(app, in) {
+	if granted == nil || !stored.matches(app, in) {
 		if err := storage.PutJSON(req.Storage, codeKey, stored); err != nil {
 			return nil, err
 		}
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
 
-	out, err := a.issueTokens(ctx, c, req, allowed, stored, in.Code)
+	out, err := a.issueTokens(ctx, c, req, granted, stored, in.Code)
 	if err != nil {
 		return nil, err
 	}
@@ -189,9 +189,9 @@ func authenticateClient(ctx context.Context, req *engine.Request, in *tokenReque
 }
 
 func (a *API) issueTokens(
-	ctx context.Context, c *call.Call, req *engine.Request, allowed *validGrant, stored *authCode, code string,
+	ctx context.Context, c *call.Call, req *engine.Request, granted *validGrant, stored *authCode, code string,
 ) (*tokens, error) {
-	app, user := allowed.client, allowed.user
+	app, user := granted.client, granted.user
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, app.Key)
 	if err != nil {
 		return nil, err
@@ -199,13 +199,13 @@ func (a *API) issueTokens(
 	if !app.canUseKey(k) {
 		return nil, engine.Invalidf("the key %q may not sign for this client: add %s to the key's allowed_client_ids", app.Key, app.ID)
 	}
-	issuer, err := a.providerIssuer(c, allowed.provider, stored.Provider)
+	issuer, err := a.providerIssuer(c, granted.provider, stored.Provider)
 	if err != nil {
 		return nil, err
 	}
 
 	now := time.Now()
-	claims, err := scopeClaims(ctx, req, allowed.scopes, user, now)
+	claims, err := scopeClaims(ctx, req, granted.scopes, user, now)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func (a *API) issueTokens(
 	}
 
 	rec := accessToken{stored.grant, now.Unix() + app.AccessTokenTTL}
-	rec.Scopes = allowed.scopes
+	rec.Scopes = granted.scopes
 	req.Due.Add(rec.Expires+1, accessTokenPrefix+hashSecret(out.Access))
 	return out, storage.PutJSON(req.Storage, accessTokenPrefix+hashSecret(out.Access), rec)
 }
@@ -275,22 +275,22 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 		token = req.Data.String("access_token")
 	}
 
-	allowed, err := a.validateAccessToken(ctx, c, req, token)
+	granted, err := a.validateAccessToken(ctx, c, req, token)
 	if err != nil {
 		return nil, err
 	}
-	if allowed == nil {
+	if granted == nil {
 		resp, err := errorResponse(http.StatusUnauthorized,
 			oauthError{"invalid_token", "the access token is unknown, has expired or was revoked: sign in again"})
 		resp.Raw.Header = http.Header{"Www-Authenticate": {`Bearer error="invalid_token"`}}
 		return resp, err
 	}
 
-	claims, err := scopeClaims(ctx, req, allowed.scopes, allowed.user, time.Now())
+	claims, err := scopeClaims(ctx, req, granted.scopes, granted.user, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	claims["sub"] = allowed.user.Entity.ID
+	claims["sub"] = granted.user.Entity.ID
 	return okResponse(claims)
 }
 
@@ -304,20 +304,20 @@ func (a *API) validateAccessToken(ctx context.Context, c *call.Call, req *engine
 		return nil, nil
 	}
 
-	allowed, err := rec.revalidate(ctx, c, req)
+	granted, err := rec.revalidate(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	if allowed == nil {
+	if granted == nil {
 		return nil, nil
 	}
 
-	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, allowed.client.Key)
+	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, granted.client.Key)
 	if err != nil {
 		return nil, err
 	}
-	if !allowed.client.canUseKey(k) {
+	if !granted.client.canUseKey(k) {
 		return nil, nil
 	}
-	return allowed, nil
+	return granted, nil
 }

@@ -32,7 +32,7 @@ type ImportedRecord struct {
 
 // Import stores an imported record under the given name. kind is "role", "client", "assignment", "scope", "provider" or "config".
 // References to other records are not checked, because those records are imported too.
-func Import(v storage.View, kind, name string, a ImportedRecord) error {
+func Import(v storage.View, kind, name string, rec ImportedRecord) error {
 	if kind != "config" {
 		if err := checkName(kind, name); err != nil {
 			return err
@@ -41,27 +41,32 @@ func Import(v storage.View, kind, name string, a ImportedRecord) error {
 
 	switch kind {
 	case "config":
-		return storage.PutJSON(v, configKey, config{a.Issuer})
+		return storage.PutJSON(v, configKey, config{rec.Issuer})
 	case "role":
-		return roles.put(v, name, &role{Key: a.Key, Template: a.Template, ClientID: a.ClientID, TTL: a.TTL})
+		return roles.put(v, name, &role{Key: rec.Key, Template: rec.Template, ClientID: rec.ClientID, TTL: rec.TTL})
 	case "assignment":
-		return assignments.put(v, name, &assignment{Entities: a.Entities, Groups: a.Groups})
+		return assignments.put(v, name, &assignment{Entities: rec.Entities, Groups: rec.Groups})
 	case "scope":
-		return scopes.put(v, name, &scope{Template: a.Template, Description: a.Description})
+		return scopes.put(v, name, &scope{Template: rec.Template, Description: rec.Description})
 	case "provider":
-		return providers.put(v, name, &provider{Issuer: a.Issuer, AllowedClients: a.AllowedClients, Scopes: a.Scopes, ID: rand.Text()})
+		return providers.put(v, name, &provider{
+			Issuer:         rec.Issuer,
+			AllowedClients: rec.AllowedClients,
+			Scopes:         rec.Scopes,
+			ID:             rand.Text(),
+		})
 	case "client":
 		c := &client{
-			Key:            a.Key,
-			Redirects:      a.Redirects,
-			Assignments:    a.Assignments,
+			Key:            rec.Key,
+			Redirects:      rec.Redirects,
+			Assignments:    rec.Assignments,
 			Type:           confidential,
-			IDTokenTTL:     a.IDTokenTTL,
-			AccessTokenTTL: a.AccessTokenTTL,
-			ID:             a.ClientID,
-			Secret:         a.ClientSecret,
+			IDTokenTTL:     rec.IDTokenTTL,
+			AccessTokenTTL: rec.AccessTokenTTL,
+			ID:             rec.ClientID,
+			Secret:         rec.ClientSecret,
 		}
-		if a.Public {
+		if rec.Public {
 			c.Type = public
 			c.Secret = ""
 		}

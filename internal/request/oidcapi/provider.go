@@ -377,18 +377,18 @@ func deleteScope(ctx context.Context, req *engine.Request) (*engine.Response, er
 		return nil, engine.Invalidf("the scope %q is part of every provider and cannot be deleted", openid)
 	}
 
-	var users []string
-	err := providers.forEach(ctx, req.Storage, func(user string, p *provider) error {
+	var usedBy []string
+	err := providers.forEach(ctx, req.Storage, func(providerName string, p *provider) error {
 		if slices.Contains(p.Scopes, name) {
-			users = append(users, user)
+			usedBy = append(usedBy, providerName)
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	if len(users) > 0 {
-		return nil, engine.Invalidf("the scope %q cannot be deleted: it is used by these providers: %s", name, strings.Join(users, ", "))
+	if len(usedBy) > 0 {
+		return nil, engine.Invalidf("the scope %q cannot be deleted: it is used by these providers: %s", name, strings.Join(usedBy, ", "))
 	}
 
 	req.Storage.Delete(scopes.prefix + name)

@@ -88,7 +88,7 @@ func (r pluginRoutes) unpin(ctx context.Context, c *call.Call, req *engine.Reque
 }
 
 func (r pluginRoutes) setPin(ctx context.Context, c *call.Call, req *engine.Request, version string) error {
-	if err := requireRoot(c); err != nil {
+	if err := requireRootNamespace(c); err != nil {
 		return err
 	}
 

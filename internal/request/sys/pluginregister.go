@@ -91,7 +91,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	return p, nil
 }
 
-func requireRoot(c *call.Call) error {
+func requireRootNamespace(c *call.Call) error {
 	if !c.Here.Root() {
 		return engine.Invalidf("all namespaces share the plugin catalog: change it in the root namespace")
 	}
@@ -129,7 +129,7 @@ func (r pluginRoutes) registerUntyped(ctx context.Context, c *call.Call, req *en
 
 // register checks the file on this node, and asks the plugin for its version, and for its type if id has none.
 func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) (*engine.Response, error) {
-	if err := requireRoot(c); err != nil {
+	if err := requireRootNamespace(c); err != nil {
 		return nil, err
 	}
 
@@ -204,7 +204,7 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 		}
 	})
 	if err != nil {
-		if rootErr := requireRoot(c); rootErr != nil {
+		if rootErr := requireRootNamespace(c); rootErr != nil {
 			return nil, rootErr
 		}
 		return nil, err
@@ -212,7 +212,7 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 
 	switch {
 	case len(found) == 0: // nothing to remove, but other namespaces are still refused
-		return nil, requireRoot(c)
+		return nil, requireRootNamespace(c)
 	case len(found) > 1:
 		return nil, engine.Invalidf("plugins of several types have the name %q: include the plugin type in the path", found[0].Name)
 	}
@@ -220,7 +220,7 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 }
 
 func (r pluginRoutes) remove(ctx context.Context, c *call.Call, req *engine.Request, id catalog.ID) error {
-	if err := requireRoot(c); err != nil {
+	if err := requireRootNamespace(c); err != nil {
 		return err
 	}
 

@@ -99,8 +99,8 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	}
 
 	p := in.plan()
-	confirms := p.OffsiteEndpoint != "" && p.OffsiteEndpoint != old.OffsiteEndpoint
-	if confirms && !p.ConfirmedOffsite() {
+	setsNewOffsite := p.OffsiteEndpoint != "" && p.OffsiteEndpoint != old.OffsiteEndpoint
+	if setsNewOffsite && !p.ConfirmedOffsite() {
 		return nil, engine.Invalidf("offsite_endpoint must be empty or the schedule's endpoint, which is %q", p.Address())
 	}
 
@@ -120,8 +120,8 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 func (s scheduleRoutes) checkStorage(
 	ctx context.Context, req *engine.Request, old, p schedule.Plan, allowShared bool,
 ) (warnings []string, err error) {
-	inPlace := p.SharesPrefix(old)
-	if inPlace && p.S3 == nil {
+	keepsPrefix := p.SharesPrefix(old)
+	if keepsPrefix && p.S3 == nil {
 		return nil, nil
 	}
 
@@ -136,7 +136,7 @@ func (s scheduleRoutes) checkStorage(
 	switch {
 	case result.Conflict == "":
 		return result.Warnings, nil
-	case inPlace || allowShared:
+	case keepsPrefix || allowShared:
 		return append(result.Warnings, result.Conflict+
 			". This schedule never deletes those snapshots, but you will have to specify a cluster ID to restore from this prefix."), nil
 	}
