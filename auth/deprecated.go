@@ -18,7 +18,8 @@ type tokenWithOldNames struct {
 // Deprecated: Use [param.Fields] with a struct that has a Token.
 func TokenFields(old ...string) []engine.Field {
 	return slices.DeleteFunc(param.Fields[tokenWithOldNames](), func(f engine.Field) bool {
-		isUnwanted := f.Of != "" && !slices.Contains(old, f.Name)
+		isFormerName := f.Of != ""
+		isUnwanted := isFormerName && !slices.Contains(old, f.Name)
 		return isUnwanted || f.Name == "alias_metadata"
 	})
 }

@@ -20,6 +20,7 @@ func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 			continue
 		}
 
+		// The request uses the short name, so that the role returns both names as it did in Vault.
 		r.Rename(stored, name)
 		if r.IsBlank(current) {
 			r.Drop(current)

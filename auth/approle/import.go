@@ -149,6 +149,7 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 		return err
 	}
 
+	// If both fields set a limit, the lower one applies.
 	uses := old.Uses
 	isUnlimited := uses == 0
 	if old.LegacyUses > 0 && (isUnlimited || old.LegacyUses < uses) {

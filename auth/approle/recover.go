@@ -42,9 +42,10 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 		return result, nil
 	}
 
-	if live == nil && r.BindSecretID {
+	wasDeleted := live == nil
+	if wasDeleted && r.BindSecretID {
 		result.Warnings = []string{"The role was recovered with its role ID, but without its secret IDs. Generate new secret IDs."}
-	} else if live == nil {
+	} else if wasDeleted {
 		result.Warnings = []string{"The role has a new role ID. " +
 			"This role needs no secret ID, so restoring the old role ID would let anyone who knew that ID log in. " +
 			"Read the new ID at " + req.Mount.Path + req.Path + "/role-id."}

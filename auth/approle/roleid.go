@@ -29,6 +29,7 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 		return err
 	}
 
+	// Another role's ID may be id itself, its folded form, or a third spelling with that form.
 	candidates := slices.Clone(unfolded[folded])
 	for _, h := range []string{hash(key, "", id), hash(key, "", folded), hash(key, "folded", folded)} {
 		owner, err := req.Storage.Get(ctx, roleIDFolder+h)

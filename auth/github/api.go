@@ -148,6 +148,7 @@ func rateLimited(resp *http.Response, body []byte) bool {
 	return false
 }
 
+// retryDelay returns Retry-After, or else the time until an exhausted limit resets, or else a minute. It is 1s to 1h.
 func retryDelay(h http.Header, now time.Time) time.Duration {
 	seconds, err := strconv.ParseInt(h.Get("Retry-After"), 10, 64)
 	if err != nil {
@@ -217,6 +218,7 @@ func hiddenBySSO(h http.Header, org int64) bool {
 // nextPage returns the URL of the page after current, or "" after the last. It returns false for a Link header that is malformed,
 // or that would send the token to another origin.
 func nextPage(h http.Header, current string) (next string, ok bool) {
+	// The header has the form: <URL>; rel="next", <URL>; rel="last"
 	rest := strings.Join(h.Values("Link"), ",")
 	for strings.Trim(rest, ", \t") != "" {
 		link, opened := strings.CutPrefix(strings.TrimLeft(rest, ", \t"), "<")
@@ -225,7 +227,7 @@ func nextPage(h http.Header, current string) (next string, ok bool) {
 			return "", false
 		}
 		params, rest, _ = strings.Cut(params, ",")
-		if strings.Contains(params, "<") {
+		if strings.Contains(params, "<") { // the comma before the next link is missing
 			return "", false
 		}
 

@@ -68,7 +68,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	old = cmp.Or(old, &config{})
 
 	c := *old
-	c.OrganizationID = 0
+	c.OrganizationID = 0 // so that resolveOrganization sees only an ID from this request
 	if err := param.Update(req.Data, &c); err != nil {
 		return nil, err
 	}

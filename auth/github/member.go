@@ -76,12 +76,16 @@ func (a *apiClient) fetchTeams(ctx context.Context, org int64) ([]string, error)
 	var names []string
 	err := eachPage(ctx, a, "user/teams", org, func(page []team) (bool, error) {
 		for _, t := range page {
-			switch {
-			case t.Organization.ID <= 0:
+			if t.Organization.ID <= 0 {
 				return false, a.malformedError()
-			case t.Organization.ID != org:
+			}
+			if t.Organization.ID != org {
 				continue
-			case t.Name+t.Slug == "", len(t.Name)+len(t.Slug) > 8*maxName, len(names) >= 2*maxPages*pageSize:
+			}
+
+			size := len(t.Name) + len(t.Slug)
+			tooManyTeams := len(names) >= 2*maxPages*pageSize // each team adds two names
+			if size == 0 || size > 8*maxName || tooManyTeams {
 				return false, a.malformedError()
 			}
 			names = append(names, t.Name, t.Slug)

@@ -17,6 +17,8 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 			params["bound_claims."+claim] = values
 		}
 		auth.Bind(&out, params, bool(r.ClaimsGlob))
+
+		// Keep Bind's list of subjects, but rule out the aliases that the bound claims forbid.
 		subjects, _ := out.Subjects(engine.Alias{})
 		out.Subjects = func(a engine.Alias) ([]string, bool) { return subjects, r.canCreate(a) }
 

@@ -48,7 +48,7 @@ func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
 
 	namespaces, names := narrow(r.Namespaces, namespace), narrow(r.Names, name)
 	isListed := namespace != "" && namespaces != nil
-	if r.Selector != "" && !isListed {
+	if r.Selector != "" && !isListed { // labels are not read here, so report the selector itself
 		selector := strings.Join(strings.Fields(r.Selector), " ")
 		namespaces = append(slices.Clip(namespaces), cmp.Or(namespace, "*")+"[selector "+selector+"]")
 	}

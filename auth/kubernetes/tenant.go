@@ -32,7 +32,8 @@ func (m *Method) ownCluster(conf *config) (kube.Config, bool) {
 	}
 
 	own := kube.Config{URL: host, CA: readCA, RoundTrip: m.roundTrip}
-	if strings.TrimSuffix(host, ":443") == strings.TrimSuffix(m.pod.Host(), ":443") || ownAPIServer.MatchString(host) {
+	isPodAddress := strings.TrimSuffix(host, ":443") == strings.TrimSuffix(m.pod.Host(), ":443")
+	if isPodAddress || ownAPIServer.MatchString(host) {
 		return own, true
 	}
 

@@ -108,13 +108,15 @@ func readHeader(r io.Reader) (tag byte, length int, err error) {
 		return 0, 0, err
 	}
 	tag, size := start[0], start[1]
-	if tag&multiByteTag == multiByteTag || size == longLengthBit {
+	isIndefinite := size == longLengthBit
+	if tag&multiByteTag == multiByteTag || isIndefinite {
 		return 0, 0, errMalformed
 	}
 	if size < longLengthBit {
 		return tag, int(size), nil
 	}
 
+	// In the long form, the low bits of size count the big-endian bytes of the length.
 	digits := make([]byte, size-longLengthBit)
 	if _, err := io.ReadFull(r, digits); err != nil {
 		return 0, 0, err

@@ -23,8 +23,11 @@ func (m *Method) recoverUser(ctx context.Context, req *engine.Request, from engi
 	u := *old
 	if live != nil {
 		u.Hash = live.Hash
-	} else if _, err := m.setPassword(ctx, &u, &password{Text: auth.Secret(rand.Text())}); err != nil {
-		return engine.Recovered{}, err
+	} else {
+		unknownPassword := &password{Text: auth.Secret(rand.Text())}
+		if _, err := m.setPassword(ctx, &u, unknownPassword); err != nil {
+			return engine.Recovered{}, err
+		}
 	}
 
 	result, err := from.Compare(live != nil, live, &u)

@@ -70,7 +70,7 @@ func (b *backend) probeSaving(ctx context.Context, req *engine.Request, c *conne
 
 // checkDurability does nothing unless c is a Redis connection. c may be nil.
 func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Durability, error) {
-	if c == nil || c.params() != (redisParams{}) {
+	if !isRedis(c) {
 		return dbms.Durability{}, nil
 	}
 

@@ -110,14 +110,14 @@ func (b *backend) importConnection(ctx context.Context, into takeover.Target, na
 		if err != nil {
 			return err
 		}
-		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
+		if isRedis(c) && c.Redis.Persistence == "" {
 			into.Note(path, "this server runs ACL SAVE after every change to a database user. "+
 				"If the connection's user has never been allowed to run it, users are not saved. "+
 				"Otherwise, if ACL SAVE fails, the change fails too. "+
 				"If the database cannot write its ACL file, set persistence_mode=none")
 		}
 
-		c.Verify = verify
+		c.Verify = verify // the write above must not verify, so the old setting is restored only now
 		c.Rotation = importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})

@@ -40,7 +40,7 @@ func (b *backend) importPluginConnection(
 		}
 	}
 
-	config := map[string]any{}
+	config := map[string]any{} // given may be nil
 	maps.Copy(config, given)
 	c.setPluginConfig(config)
 	return true, into.Do(ctx, func(_ context.Context, req *engine.Request) error { return c.save(req.Storage) })

@@ -43,10 +43,10 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 
 		const advice = ": read the role's credentials on the old server before you switch to this server"
 		path := "static-roles/" + name
-		c := refused[r.Text("db_name")]
-		if c != nil {
-			isBuiltin := kinds()[c.Plugin].open != nil
-			if !isBuiltin || !c.allows(name) {
+		refusedConn := refused[r.Text("db_name")]
+		if refusedConn != nil {
+			isBuiltin := kinds()[refusedConn.Plugin].open != nil
+			if !isBuiltin || !refusedConn.allows(name) {
 				into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
 				return nil
 			}
@@ -58,10 +58,10 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 			return nil
 		}
 
-		if c != nil {
+		if refusedConn != nil {
 			into.Alert(path, "imported with its password. "+
 				"The role's connection was not imported, so the password is not rotated until you write that connection")
-			old.plugin = c.Plugin
+			old.plugin = refusedConn.Plugin
 		}
 		all = append(all, old)
 		return nil
@@ -86,7 +86,8 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
 	usesPeriod := a.Cron == "" && a.Period >= rotation.MinPeriod
 	if _, err := parseCron(a.Cron); err != nil && !usesPeriod {
-		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
+		period := max(a.Next.Sub(a.Last), 24*time.Hour) // the schedule's current interval, but at least a day
+		s.Schedule = schedule{Period: int64(period / time.Second)}
 		into.ReportLoss("static-roles/"+old.name, "the value of rotation_schedule is not supported, "+
 			"so the role was imported with a rotation_period instead: write a new rotation_schedule to the role")
 	}
@@ -112,7 +113,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.PasswordPolicy = config.Policy
 
 	err = s.keep(ctx, req)
-	if _, ok := errors.AsType[*engine.Error](err); ok {
+	if _, isDuplicate := errors.AsType[*engine.Error](err); isDuplicate {
 		into.ReportLoss("static-roles/"+old.name, duplicateReason(plugin))
 		return nil
 	}
@@ -125,7 +126,8 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	}
 	s.Planned = a.Next.Unix()
 	if s.Planned <= 0 { // older servers do not store the next rotation time
-		s.Planned = s.Schedule.next(time.UnixMilli(cmp.Or(s.Rotated, time.Now().UnixMilli())))
+		lastRotation := cmp.Or(s.Rotated, time.Now().UnixMilli())
+		s.Planned = s.Schedule.next(time.UnixMilli(lastRotation))
 	}
 	return s.save(req, s.Planned)
 }
@@ -196,13 +198,13 @@ func (old *oldRotation) resumeStatic(ctx context.Context, req *engine.Request) e
 	}
 
 	hasNewPassword := old.Password != "" && old.Password != s.Password
-	rotatedSince := s.Rotated > max(old.Last.UnixMilli(), 0)
+	rotatedSince := s.Rotated > max(old.Last.UnixMilli(), 0) // "never" is 0 in Rotated, but negative in Last
 	if !hasNewPassword || rotatedSince {
 		return nil
 	}
 
 	s.Pending = old.Password
-	s.Doubt = 1
+	s.Doubt = 1 // the old server's attempt has an unknown outcome
 	return s.save(req, time.Now().Unix())
 }
 

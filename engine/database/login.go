@@ -22,7 +22,7 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 		}
 
 		settings.Username = user
-		if c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
+		if !isRedis(c) { // in Redis, a certificate does not name the user
 			settings.Certificate, settings.Key = "", ""
 		}
 		if isMySQL(c) { // the user may have no access to the connection's database
@@ -35,7 +35,7 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 		return err
 	}
 	defer srv.Close()
-	return srv.Run(ctx, nil, dbms.Values{})
+	return srv.Run(ctx, nil, dbms.Values{}) // without statements, it only logs in
 }
 
 // acceptsPassword reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
@@ -46,5 +46,7 @@ func (k kind) acceptsPassword(ctx context.Context, c *connection, user, password
 	if c.External == nil {
 		return true
 	}
-	return refused(k.login(ctx, c, user, rand.Text()))
+
+	wrongPasswordErr := k.login(ctx, c, user, rand.Text())
+	return refused(wrongPasswordErr)
 }

@@ -106,7 +106,7 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 
 	l.Accounts = new(mysql.AccountsOf(nil, l.Revocation))
 	if known != nil {
-		l.Accounts.Incomplete = false
+		l.Accounts.Incomplete = false // it was set for lack of creation statements, which known covers
 		*l.Accounts = l.Accounts.Merge(*known)
 	}
 	l.Accounts.Inferred = true

@@ -74,11 +74,11 @@ func (p *pluginServer) call(ctx context.Context, method string, in, out any, pas
 
 	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
 	if e, ok := errors.AsType[*engine.PluginError](err); ok {
-		setup, _ := errors.AsType[*engine.PluginError](e.Err)
+		setupErr, _ := errors.AsType[*engine.PluginError](e.Err)
 		f.NotStarted = e.NotSent
 		f.Doubt = !e.NotSent
 		f.Rejected = e.Responded && !e.NotSent
-		f.Login = e.NotSent && setup != nil && setup.Responded
+		f.Login = e.NotSent && setupErr != nil && setupErr.Responded // the plugin rejected Initialize
 	}
 	return f
 }

@@ -144,7 +144,7 @@ func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	config, err := initialize(ctx, b.plugins, c, c.Password)
-	if refused(err) && c.Root.Pending != "" {
+	if refused(err) && c.Root.Pending != "" { // an unfinished rotation may have changed the password
 		if _, pendingErr := initialize(ctx, b.plugins, c, c.Root.Pending); pendingErr == nil {
 			err = nil // the returned configuration is not stored: it has the pending password
 		}
@@ -176,23 +176,24 @@ func initialize(ctx context.Context, plugins engine.DatabasePlugins, c *connecti
 // readPlugin stores the parameters that the server itself uses, and looks the plugin up in the catalog.
 func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlugins, d engine.Data) (err error) {
 	before := c.Plugin
-	if before != "" && c.External == nil {
+	wasBuiltin := before != "" && c.External == nil
+	if wasBuiltin {
 		return c.otherKind(before)
 	}
 
 	c.External = cmp.Or(c.External, &externalConfig{})
 	readStrings(d, map[string]*string{"plugin_name": &c.Plugin})
-	if c.Plugin != before {
+	changesPlugin := c.Plugin != before
+	if changesPlugin {
 		c.External.Version = ""
-	}
-	if c.Plugin == before && !d.Has("plugin_version") {
+	} else if !d.Has("plugin_version") {
 		return c.readCommonParams(d) // the stored version is kept, even while a pin overrides it
 	}
 
 	readStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version)
 	if err != nil {
-		if engine.KindOf(err) == engine.Invalid && c.Plugin != before {
+		if engine.KindOf(err) == engine.Invalid && changesPlugin {
 			return engine.Invalidf("plugin_name %q is not one of the built-in plugins (%s): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err

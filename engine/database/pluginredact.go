@@ -52,8 +52,9 @@ func findPasswords(url string) (spans [][]int) {
 
 	for _, pattern := range patterns {
 		for _, m := range pattern.FindAllStringSubmatchIndex(url, -1) {
-			if strings.Trim(url[m[2]:m[3]], `'"`) != "{{password}}" {
-				spans = append(spans, m[2:])
+			span := m[2:] // the pattern's only group
+			if strings.Trim(url[span[0]:span[1]], `'"`) != "{{password}}" {
+				spans = append(spans, span)
 			}
 		}
 	}
@@ -65,14 +66,15 @@ func findPasswords(url string) (spans [][]int) {
 // maskAny hides the passwords in a connection_url of unknown syntax.
 func maskAny(url string) string {
 	var masked strings.Builder
-	end := 0
+	consumed := 0
 	for _, span := range findPasswords(url) {
-		if span[0] > end {
-			masked.WriteString(url[end:span[0]] + "*****")
+		start, end := span[0], span[1]
+		if start > consumed { // overlapping passwords share one mask
+			masked.WriteString(url[consumed:start] + "*****")
 		}
-		end = max(end, span[1])
+		consumed = max(consumed, end)
 	}
-	return masked.String() + url[end:]
+	return masked.String() + url[consumed:]
 }
 
 // redact removes the secrets in s, and any others, from a plugin's message. Host names remain.
@@ -108,7 +110,9 @@ func decodings(value string) []string {
 	query, _ := url.QueryUnescape(value)
 	all := []string{value, path, query, backslashEscape.ReplaceAllString(value, "$1")}
 
-	if end := strings.LastIndexAny(value, `'"}`); end > 0 && strings.ContainsAny(value[:1], `'"{`) {
+	end := strings.LastIndexAny(value, `'"}`)
+	isQuoted := end > 0 && strings.ContainsAny(value[:1], `'"{`)
+	if isQuoted {
 		inner, quote := value[1:end], value[end:end+1]
 		all = append(all, inner, strings.ReplaceAll(inner, quote+quote, quote), backslashEscape.ReplaceAllString(inner, "$1"))
 	}

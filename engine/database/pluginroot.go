@@ -41,9 +41,10 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 		defer own.Close()
 		return own.Run(ctx, c.Rotation, change)
 	}
-	err = setWith(c.Password)
-	if err != nil && c.Root.Tries == 0 {
-		return false, false, err
+	setErr := setWith(c.Password)
+	isFirstAttempt := c.Root.Tries == 0
+	if setErr != nil && isFirstAttempt {
+		return false, false, setErr
 	}
 
 	newLoginErr := p.login(ctx, c.Username, c.Root.Pending)
@@ -53,13 +54,13 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 		unchanged = oldLoginErr == nil
 	}
 
-	if err != nil {
+	if setErr != nil {
 		if unchanged {
-			return false, false, err
+			return false, false, setErr
 		}
 		// An earlier attempt may have set it. Only a change that logs in with the new password can tell.
 		if retryErr := setWith(c.Root.Pending); retryErr != nil {
-			return false, false, err
+			return false, false, setErr
 		}
 		return true, true, nil
 	}

@@ -20,6 +20,8 @@ const (
 	valkeyPlugin = "valkey-database-plugin"
 )
 
+func isRedis(c *connection) bool { return c != nil && c.params() == (redisParams{}) }
+
 func redisKind() kind {
 	return kind{
 		open:     func(s dbms.Settings) (server, error) { return redis.Open(s) },
@@ -114,7 +116,7 @@ func (redisParams) readParams(c *connection, d engine.Data) error {
 	neverSaved := isNew || r.SaveOptional
 	r.SaveOptional = neverSaved && r.savesIfPossible()
 	if d.Has("port") {
-		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
+		r.Port = int(min(max(d.Int("port"), -1), 1<<16)) // an invalid port must not wrap around to a valid one
 	}
 
 	if d.String("connection_url") != "" {

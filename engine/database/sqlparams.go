@@ -110,8 +110,9 @@ func (p postgresParams) readParams(c *connection, d engine.Data) error {
 
 	readStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
 	if d.Has("password_authentication") {
-		c.Hash = d.String("password_authentication") == "scram-sha-256"
-		if c.authentication() != cmp.Or(d.String("password_authentication"), "password") {
+		method := cmp.Or(d.String("password_authentication"), "password")
+		c.Hash = method == "scram-sha-256"
+		if method != "password" && method != "scram-sha-256" {
 			return engine.Invalidf("password_authentication must be password or scram-sha-256")
 		}
 	}

@@ -43,7 +43,7 @@ func isSampledAttempt(a rotation.Attempt, tries int) bool {
 
 // diagnose finds out which password works after a failure, and whether to replace the pending one.
 func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *static) {
-	isRetry := s.Doubt > 1
+	isRetry := s.isRetry()
 	rejectedRetry := f.rejected && isRetry
 	sampled := isSampledAttempt(f.Attempt, s.Tries)
 
@@ -67,6 +67,11 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	mayReplace := !f.doubt || sampled
 	f.replace = rejectedRetry && mayReplace
 
+	f.findWorkingPassword(ctx, k, c, s)
+}
+
+// findWorkingPassword logs in with the passwords that the database may have, and records the results in f.
+func (f *staticFailure) findWorkingPassword(ctx context.Context, k kind, c *connection, s *static) {
 	// The current password goes first, so that no login fails while clients have a valid one.
 	current := s.currentPassword()
 	if current != "" {
@@ -109,7 +114,7 @@ func (f *staticFailure) assumePending(err error) {
 // alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to repeat the password.
 // A built-in database needs a single statement for this, because a login does not prove that later statements ran.
 func (f *staticFailure) alreadySet(c *connection, s *static) bool {
-	rejectedRetry := f.rejected && s.Doubt > 1
+	rejectedRetry := f.rejected && s.isRetry()
 	if f.working != s.Pending || !rejectedRetry {
 		return false
 	}
@@ -145,11 +150,12 @@ func (f *staticFailure) record(ctx context.Context, committer engine.Committer, 
 // apply updates the passwords of s. With Doubt at 0, the next attempt generates a new one.
 func (f *staticFailure) apply(s *static) {
 	if !f.doubt {
-		s.Doubt--
+		s.Doubt-- // the attempt was counted when it started, and is now known to have had no effect
 	}
 
-	if f.working != "" || f.refused {
-		s.Probed = f.working == "" || f.assumed
+	hasLoginResult := f.working != "" || f.refused
+	if hasLoginResult {
+		s.Probed = f.working == "" || f.assumed // no login succeeded
 	}
 	if f.working != "" {
 		s.Applied = f.working == s.Pending
@@ -186,6 +192,9 @@ func (s *static) currentPassword() string {
 	}
 	return s.Password
 }
+
+// isRetry reports, during an attempt, whether an earlier one may have set s.Pending. Doubt includes the current attempt.
+func (s *static) isRetry() bool { return s.Doubt > 1 }
 
 // inDoubt reports whether the database's password may differ from s.Password.
 func (s *static) inDoubt() bool { return s.Doubt > 0 || len(s.Earlier) > 0 }

@@ -12,7 +12,7 @@ import (
 
 // unfenced reports whether a timed-out password change can apply after a later one. In PostgreSQL and MySQL it cannot,
 // because the retry waits for its lock. Fencing in Redis depends on optional permissions.
-func unfenced(c *connection) bool { return c.External != nil || c.params() == (redisParams{}) }
+func unfenced(c *connection) bool { return c.External != nil || isRedis(c) }
 
 // runCheck repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
 func (b *backend) runCheck(ctx context.Context, committer engine.Committer, id string) error {
@@ -168,7 +168,7 @@ func (b *backend) findRoot(ctx context.Context, c *connection) (working string, 
 		return "", rotation.Unknown
 	}
 
-	if c.Root.Pending != "" {
+	if c.Root.Pending != "" { // a rotation in flight may explain the refusal
 		if err := k.login(ctx, c, c.Username, c.Root.Pending); !refused(err) {
 			return "", rotation.Unknown
 		}
@@ -184,7 +184,8 @@ func (b *backend) findRoot(ctx context.Context, c *connection) (working string, 
 		}
 	}
 
-	if c.External != nil && c.Watch.Next < c.Watch.Until { // it may be an outage
+	isLastCheck := c.Watch.Next >= c.Watch.Until
+	if c.External != nil && !isLastCheck { // a plugin reports an outage like a wrong password
 		return "", rotation.Unknown
 	}
 	return "", rotation.Refused

@@ -45,6 +45,7 @@ func (c *columnLimitConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
+// Read inspects the first byte after each packet header, until one is a column count. It skips OK packets.
 func (c *columnLimitConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	for _, b := range p[:n] {
@@ -60,7 +61,7 @@ func (c *columnLimitConn) Read(p []byte) (int, error) {
 		case b == okPacket: // a result set may follow
 			length := int(c.header[0]) | int(c.header[1])<<8 | int(c.header[2])<<16
 			c.header = c.header[:0]
-			c.skip = length - 1
+			c.skip = length - 1 // b is the payload's first byte
 		default:
 			c.checked = true
 		}

@@ -22,7 +22,7 @@ func (s *Server) Drop(ctx context.Context, statements []string, name string) (fo
 			return err
 		}
 
-		if lockErr != nil {
+		if lockErr != nil { // the holder may have been creating the user, so repeat the removal under the lock
 			if err := c.lock(ctx, lockWait); err != nil {
 				return err
 			}
@@ -89,16 +89,26 @@ func (r *revocation) remove(ctx context.Context) error {
 		return r.cleanUp(ctx, statements)
 	}
 
-	var locked []string
-	for _, name := range targets { // the statements may fail, or miss an account
-		if err := r.alterUser(ctx, name+" ACCOUNT LOCK"); err == nil {
-			locked = append(locked, name)
-		} else if errorNumber(err) == 0 { // servers before MySQL 5.7 and MariaDB 10.4 refuse it
-			return err
-		}
+	locked, err := r.lockAccounts(ctx, targets) // the statements may fail, or miss an account
+	if err != nil {
+		return err
 	}
-
 	return r.runAndVerify(ctx, statements, targets, locked)
+}
+
+// lockAccounts returns the accounts that it locked. It ignores refusals: servers before MySQL 5.7 and MariaDB 10.4 cannot lock.
+func (r *revocation) lockAccounts(ctx context.Context, accounts []string) (locked []string, err error) {
+	for _, name := range accounts {
+		err := r.alterUser(ctx, name+" ACCOUNT LOCK")
+		if refused := errorNumber(err) != 0; refused {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		locked = append(locked, name)
+	}
+	return locked, nil
 }
 
 // runAndVerify runs the statements, and fails if one of the targets may still be able to log in.
@@ -128,6 +138,7 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 		return skipped
 	}
 
+	// Assume that an account that cannot be checked remains, unless a statement or a procedure may have dropped it.
 	if len(r.statements) > 0 && !r.indirect {
 		remaining = slices.Concat(remaining, without(l.unknown, droppedAccounts(r.statements)))
 	}

@@ -118,7 +118,12 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 		return errMalformed
 	}
 
-	for option := range strings.SplitSeq(d.options, "&") {
+	return parseOptions(c, d.options)
+}
+
+// parseOptions applies the name=value pairs after the "?" of a DSN.
+func parseOptions(c *mysql.Config, options string) error {
+	for option := range strings.SplitSeq(options, "&") {
 		if option == "" {
 			continue
 		}
@@ -162,7 +167,7 @@ func parseEndpoint(text string) (network, addr string, err error) {
 
 // setOption applies one option. Its error continues a sentence that starts with the option's name.
 func setOption(c *mysql.Config, name, value string) error {
-	var refused bool
+	var refused bool // the option turns on a forbidden feature
 	flags := map[string]*bool{
 		"allowCleartextPasswords":  &c.AllowCleartextPasswords,
 		"allowFallbackToPlaintext": &c.AllowFallbackToPlaintext,

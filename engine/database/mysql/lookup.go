@@ -44,7 +44,7 @@ func (c *session) findAccounts(ctx context.Context, candidates []string) (l look
 
 	for _, name := range candidates {
 		if l.visible && strings.HasPrefix(name, "'{{name}}'@") {
-			continue
+			continue // the listing covers every account with exactly this user name
 		}
 
 		// ALTER USER without options changes nothing, and needs only the privilege CREATE USER.
@@ -53,7 +53,8 @@ func (c *session) findAccounts(ctx context.Context, candidates []string) (l look
 			l.existing = append(l.existing, name)
 		case cannotProbe(err):
 			l.unknown = append(l.unknown, name)
-		case errorNumber(err) != errCannotUser:
+		case errorNumber(err) == errCannotUser: // the account does not exist
+		default:
 			return l, err
 		}
 	}

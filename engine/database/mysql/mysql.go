@@ -68,7 +68,7 @@ func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) er
 // Create runs the statements that create the user v.Name, unless one of its accounts exists. If the connection may list
 // accounts, that includes accounts on any host. The statements do not start after the deadline of ctx, and a Drop waits for them.
 func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values) error {
-	started := false
+	started := false // the statements may have left something to revoke
 	err := s.withSession(ctx, v, func(c *session) error {
 		if err := c.lock(ctx, lockWait); err != nil {
 			return err

@@ -79,7 +79,8 @@ func (c *session) alterableAccounts(ctx context.Context, accounts []string) (kep
 		switch err := c.alterUser(ctx, name); {
 		case err == nil || cannotProbe(err):
 			kept = append(kept, name)
-		case errorNumber(err) != errCannotUser && errorNumber(err) != errNoMatchingUser:
+		case errorNumber(err) == errCannotUser, errorNumber(err) == errNoMatchingUser: // missing or disabled
+		default:
 			return nil, err
 		}
 	}
@@ -120,7 +121,8 @@ func (c *session) rotationTargets(ctx context.Context) (accounts []string, param
 	if err != nil {
 		return nil, parameter, err
 	}
-	remote, err := c.alterableAccounts(ctx, without(listed, []string{own, account("localhost"), account("127.0.0.1"), account("::1")}))
+	ownAndLoopback := []string{own, account("localhost"), account("127.0.0.1"), account("::1")}
+	remote, err := c.alterableAccounts(ctx, without(listed, ownAndLoopback))
 	if err != nil {
 		return []string{own}, parameter, err
 	}

@@ -171,7 +171,8 @@ func (c *session) exec(ctx context.Context, s statement) error {
 		c.changed = true
 	}
 
-	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
+	certainlyTookEffect := err == nil && s.simple() && !ifExists.MatchString(s.text)
+	if certainlyTookEffect {
 		c.applied = c.applied || s.setsPasswordOf(c.values.Name)
 		c.dropped = c.dropped || dropStart.MatchString(s.text)
 	}

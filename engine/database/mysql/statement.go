@@ -113,7 +113,7 @@ func leadingPlaceholder(text string) string {
 
 // commentLength returns the length of the comment that text starts with, or 0.
 func commentLength(text string) int {
-	start, end := 1, "\n"
+	start, end := 1, "\n" // where to start searching, and for which terminator; these are a line comment's
 	switch {
 	case strings.HasPrefix(text, "/*"):
 		start, end = 2, "*/"

@@ -160,7 +160,7 @@ func (c *session) runPipeline(command string, args ...string) ([]any, error) {
 		return nil, commandFailure(command, err)
 	}
 
-	replies, err := redis.Values(c.conn.Do(""))
+	replies, err := redis.Values(c.conn.Do("")) // the empty command flushes, and reads the pending replies
 	if err != nil {
 		return nil, commandFailure(command, err)
 	}

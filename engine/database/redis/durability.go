@@ -82,12 +82,14 @@ func (c *session) save() (saved bool, err error) {
 	}
 
 	_, err = c.runCommand("ACL SAVE")
-	if err == nil || errors.Is(err, errNoACLFile) {
+	permitted := err == nil || errors.Is(err, errNoACLFile)
+	if permitted {
 		c.maySave.Store(true)
 	}
 
 	isAuto := mode == "" || mode == PersistAuto
-	if isDenied(err) && isAuto && c.settings.SaveOptional && !c.maySave.Load() {
+	neverPermitted := c.settings.SaveOptional && !c.maySave.Load()
+	if isDenied(err) && isAuto && neverPermitted {
 		return false, c.ignoreDenial(err)
 	}
 
@@ -98,7 +100,7 @@ func (c *session) save() (saved bool, err error) {
 		_, err = c.runCommand("CONFIG REWRITE")
 	}
 
-	if f, ok := errors.AsType[*dbms.Failure](err); ok && !f.Doubt {
+	if f, ok := errors.AsType[*dbms.Failure](err); ok && !f.Doubt { // the database responded, so the advice applies
 		return false, &dbms.Failure{Text: f.Text + saveAdvice, Doubt: true}
 	}
 	return err == nil, err

@@ -66,7 +66,7 @@ func (c *limitedConn) nextLine() error {
 		if err != nil || n > *left {
 			return errReplyTooLarge
 		}
-		*left -= max(n, 0)
+		*left -= max(n, 0) // a null has the length -1
 		if isString && n >= 0 {
 			c.body = n + len("\r\n")
 		}

@@ -67,7 +67,8 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			return err
 		}
 
-		if _, err := c.runCommand("ACL SETUSER", slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))...); err != nil {
+		args := slices.Concat([]string{v.Name, "on"}, rules, onlyPassword(v.Password))
+		if _, err := c.runCommand("ACL SETUSER", args...); err != nil {
 			return err
 		}
 		_, err = c.save()
