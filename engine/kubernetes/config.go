@@ -71,7 +71,8 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 
 	// The pod's permissions in Kubernetes belong to the server's owner.
 	usesPodToken := c.JWT == "" && !c.DisableLocal && b.isOwnCluster(host)
-	if !found || c != old || old.ByTenant {
+	repeatsOwnersConfig := found && c == old && !old.ByTenant
+	if !repeatsOwnersConfig {
 		c.ByTenant = req.Caller.Tenant
 	}
 	if usesPodToken && c.ByTenant {

@@ -68,7 +68,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 			Cluster:  c.id,
 			Mark:     uuid.NewString(),
 			Creator:  b.id,
-			Deadline: b.now().Add(b.timeout).Unix() + 1,
+			Deadline: b.now().Add(b.timeout).Unix() + 1, // rounded up
 		}
 	}
 

@@ -120,7 +120,8 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 
 		b.markInFlight(&is.record)
 		uid, err := is.cluster.Create(ctx, ref, m)
-		if err == nil || isRefusal(err) {
+		outcomeKnown := err == nil || isRefusal(err)
+		if outcomeKnown {
 			b.clearInFlight(&is.record)
 		}
 		if err != nil {

@@ -36,10 +36,13 @@ func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 	earliest, counts := map[Reason]match{}, map[Reason]int{}
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		for _, cert := range ownCertificates(object[key]) {
-			reason := CertificateExpiring
-			if cert.NotAfter.Before(q.Now) {
+			var reason Reason
+			switch {
+			case cert.NotAfter.Before(q.Now):
 				reason = CertificateExpired
-			} else if !cert.NotAfter.Before(q.Now.Add(q.ExpiresWithin)) {
+			case cert.NotAfter.Before(q.Now.Add(q.ExpiresWithin)):
+				reason = CertificateExpiring
+			default:
 				continue
 			}
 

@@ -130,9 +130,10 @@ func importUnconverted(ctx context.Context, from takeover.Source, into takeover.
 		return err
 	}
 
+	const doneField = 2
 	done := false
 	err = takeover.EachField(value, func(f takeover.Field) error {
-		if f.ID == 2 && f.Number != 0 {
+		if f.ID == doneField && f.Number != 0 {
 			done = true
 		}
 		return nil
@@ -250,7 +251,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 // readAuthor converts an author record to JSON. It returns nil for an empty record.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
-	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
+	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID} // by field number, from 1
 	err := takeover.EachField(b, func(f takeover.Field) error {
 		if f.ID <= len(fields) {
 			*fields[f.ID-1] = string(f.Bytes)
@@ -270,26 +271,29 @@ func readAuthor(b []byte) ([]byte, error) {
 // readVersion parses one entry of the version map, and records who created and deleted that version.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
+	readMetadata := func(f takeover.Field) (err error) {
+		switch f.ID {
+		case 1:
+			v.created, err = f.Nanoseconds()
+		case 2:
+			v.deletion, err = f.Nanoseconds()
+		case 3:
+			v.destroyed = f.Number != 0
+		case 4:
+			creator, err = readAuthor(f.Bytes)
+		case 5:
+			deleter, err = readAuthor(f.Bytes)
+		}
+		return err
+	}
+
+	const mapKeyField = 1
 	err = takeover.EachField(b, func(f takeover.Field) error {
-		if f.ID == 1 {
+		if f.ID == mapKeyField {
 			n = f.Number
 			return nil
 		}
-		return takeover.EachField(f.Bytes, func(f takeover.Field) (err error) {
-			switch f.ID {
-			case 1:
-				v.created, err = f.Nanoseconds()
-			case 2:
-				v.deletion, err = f.Nanoseconds()
-			case 3:
-				v.destroyed = f.Number != 0
-			case 4:
-				creator, err = readAuthor(f.Bytes)
-			case 5:
-				deleter, err = readAuthor(f.Bytes)
-			}
-			return err
-		})
+		return takeover.EachField(f.Bytes, readMetadata)
 	})
 
 	if creator != nil {
@@ -301,6 +305,17 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	return n, v, err
 }
 
+// firstImportable returns the start of the unbroken run of versions that ends at the current one, or current+1 if that is missing.
+func (s *oldSecret) firstImportable() uint64 {
+	first := s.current + 1
+	for ; first > 1; first-- {
+		if _, ok := s.versions[first-1]; !ok {
+			break
+		}
+	}
+	return first
+}
+
 func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
 		into.ReportLoss("data/"+s.path, err.Error())
@@ -310,14 +325,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 		into.ReportLoss("metadata/"+s.path, metadataCASLoss)
 	}
 
-	// Only the unbroken run of versions that ends at the current one can be imported.
-	first := s.current + 1
-	for ; first > 1; first-- {
-		if _, ok := s.versions[first-1]; !ok {
-			break
-		}
-	}
-
+	first := s.firstImportable()
 	for n := range s.versions {
 		if n < first || n > s.current {
 			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10),

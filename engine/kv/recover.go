@@ -43,6 +43,8 @@ func recoverPlain(ctx context.Context, req *engine.Request, from engine.Source) 
 }
 
 // recoverData recovers a version 2 secret. It never removes or renumbers a live version.
+// A requested version that was destroyed is refilled in place, and a missing secret gets its history back.
+// In all other cases, the snapshot's value becomes a new version.
 func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (none engine.Recovered, err error) {
 	if err := checkPath(req.Data.String("path")); err != nil {
 		return none, err
@@ -182,7 +184,8 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		const mountPrefix = 64 // bytes, at most
 		size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead
 		if size > historyBudget {
-			s.history = s.history[(n+1-old.first())*entrySize:]
+			omitted := n + 1 - old.first() // versions up to n
+			s.history = s.history[omitted*entrySize:]
 			result.Warnings = []string{fmt.Sprintf("Versions up to %d were not recovered, "+
 				"because the secret's history is too large for one write. You can still read those versions in the snapshot.", n)}
 			break

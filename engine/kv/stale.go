@@ -90,7 +90,8 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 		if !inScope || !q.MayRead(metadataPath) {
 			return nil
 		}
-		if name != q.Path && q.MayList != nil && !q.MayList(metadataPath) {
+		isHidden := name != q.Path && q.MayList != nil && !q.MayList(metadataPath) // the caller already knows q.Path
+		if isHidden {
 			return nil
 		}
 
@@ -156,7 +157,7 @@ func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
 // checkUnread counts only whole days on which reads were tracked, because people delete the secrets that it reports.
 func (q StaleQuery) checkUnread(u usage) []Finding {
 	since := max(u.LastRead, u.FirstSeen, q.TrackedSince)
-	days := int64(engine.DayOf(q.Now) - since - 1)
+	days := int64(engine.DayOf(q.Now) - since - 1) // excludes both since and today
 	switch {
 	case q.UnreadDays == 0 || u.FirstSeen == 0 || days < q.UnreadDays:
 		return nil

@@ -78,7 +78,7 @@ func (r *role) claimEntry(ctx context.Context, req *engine.Request, c *config, e
 	r.Entry = entry.DN
 
 	// Only a new role checks the aliases. Two stored roles would block each other, and the entry would never be rotated.
-	if isStored := r.Next != 0; isStored {
+	if r.isStored() {
 		return r.storeClaims(ctx, req)
 	}
 

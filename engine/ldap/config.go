@@ -190,7 +190,7 @@ func (c *config) update(d engine.Data) error {
 		c.ExplicitUserAttr = true // earlier releases did not store it
 	}
 	if !c.ExplicitUserAttr && d.Has("schema") {
-		c.UserAttr = ""
+		c.UserAttr = "" // it gets the new schema's default below
 	}
 
 	if err := param.Update(d, c); err != nil {

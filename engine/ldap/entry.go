@@ -36,7 +36,8 @@ func isDN(name string) bool {
 // search returns the only matching entry, or nil if there is none.
 func (s *session) search(base string, scope int, filter string) (*ldap.Entry, error) {
 	attributes := []string{s.config.UserAttr, "userPrincipalName", "sAMAccountName"}
-	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 2, 0, false, filter, attributes, nil))
+	const sizeLimit = 2 // enough to detect an ambiguous filter
+	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, sizeLimit, 0, false, filter, attributes, nil))
 	foundSeveral := err == nil && len(result.Entries) > 1
 	switch {
 	case foundSeveral || hasCode(err, ldap.LDAPResultSizeLimitExceeded):
@@ -145,7 +146,9 @@ var errBindAccount = engine.Invalidf("the entry is the engine's own bind account
 
 // usernames returns the usernames by which a role without a dn would find the entry.
 func (c *config) usernames(entry *ldap.Entry) []string {
-	if dn, base := normalizeDN(entry.DN), normalizeDN(c.UserDN); dn != base && !strings.HasSuffix(dn, ","+base) {
+	dn, base := normalizeDN(entry.DN), normalizeDN(c.UserDN)
+	inSearchBase := dn == base || strings.HasSuffix(dn, ","+base)
+	if !inSearchBase {
 		return nil
 	}
 	return entry.GetEqualFoldAttributeValues(c.UserAttr)

@@ -249,7 +249,8 @@ func (old *vaultPending) resume(ctx context.Context, req *engine.Request) error 
 		return nil
 	}
 
-	finished := old.Password == r.Password || r.Rotated > max(old.Last.UnixMilli(), 0)
+	rotatedSince := r.Rotated > max(old.Last.UnixMilli(), 0) // "never" is 0 in Rotated, but negative in Last
+	finished := old.Password == r.Password || rotatedSince
 	if finished || r.Username != old.Username || old.Password == "" {
 		return nil
 	}

@@ -161,6 +161,12 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	return nil
 }
 
+// isRotationFailure reports whether err comes from the directory or the configuration, and not from storage.
+func isRotationFailure(err error) bool {
+	kind := engine.KindOf(err)
+	return kind == engine.Upstream || kind == engine.Invalid
+}
+
 // errNotStored reports a changed password whose confirmation could not be committed.
 func errNotStored(cause error) error {
 	return &engine.Error{

@@ -83,9 +83,12 @@ func needRole(ctx context.Context, req *engine.Request, name string) (*role, err
 	return r, nil
 }
 
+// isStored is false for a role that is being created: save gives every role a queue item.
+func (r *role) isStored() bool { return r.Next != 0 }
+
 // save stores the role, and moves its queue item to the time next.
 func (r *role) save(req *engine.Request, next int64) error {
-	if r.Next != 0 {
+	if r.isStored() {
 		req.Work.Remove(r.Next, rolePrefix+r.name)
 	}
 	r.Next = next
@@ -245,7 +248,7 @@ func newRole(d engine.Data) (*role, error) {
 		return nil, engine.Invalidf("rotation_period is required: set it to a duration such as 24h")
 	}
 
-	r.Planned = time.Now().Unix()
+	r.Planned = time.Now().Unix() // setPeriod adds the period
 	return r, r.setPeriod(d.Duration("rotation_period"))
 }
 
@@ -297,7 +300,7 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	}
 
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
-		created := *r
+		created := *r // a copy, because the commit may be retried
 		if err := created.storeClaims(ctx, req); err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 	}
 
 	err = b.changeRoot(ctx, committer, byWorker)
-	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid {
+	if isRotationFailure(err) {
 		b.logger.Warn("the password of binddn was not rotated", "error", err)
 		return nil
 	}
@@ -92,7 +92,7 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 	defer unlock()
 	defer s.Close()
 
-	if !s.usedPending {
+	if !s.usedPending { // otherwise an earlier attempt has set the password
 		a.discard, err = s.setRoot(ctx, committer)
 		a.pending = s.config.Root.Pending
 		if err != nil {
@@ -112,7 +112,7 @@ type rootAttempt struct {
 
 // fail discards the pending password or queues a retry, unless err is a storage error. It returns the error to report.
 func (a *rootAttempt) fail(ctx context.Context, committer engine.Committer, err error) error {
-	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
+	if !isRotationFailure(err) {
 		return err
 	}
 

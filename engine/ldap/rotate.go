@@ -46,7 +46,7 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 	}
 
 	err = b.rotate(ctx, committer, r, byWorker)
-	if kind := engine.KindOf(err); kind == engine.Upstream || kind == engine.Invalid { // the retry is in the queue
+	if isRotationFailure(err) { // the retry is in the queue
 		b.logger.Warn("failed to rotate a password; will retry", "role", name, "error", err)
 		return nil
 	}
@@ -82,6 +82,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *rol
 		return a.fail(ctx, committer, by, err)
 	}
 
+	// Only a watched password is tested, because confirm needs the result to resume the watch.
 	login := rotation.Unknown
 	if a.resumed || r.Watch.Suspended() {
 		login = s.login(a.dn, a.pending)
@@ -91,7 +92,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *rol
 
 // fail records that the attempt failed with err, and returns the error to report.
 func (a *attempt) fail(ctx context.Context, committer engine.Committer, by trigger, err error) error {
-	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
+	if !isRotationFailure(err) {
 		return err // storage failed, so the outcome of a commit may be unknown: leave the queue as it is
 	}
 	if storeErr := a.recordFailure(ctx, committer, by); storeErr != nil {
@@ -125,7 +126,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 			return err
 		}
 		exists := r != nil
-		existedBefore := a.role.Next != 0
+		existedBefore := a.role.isStored()
 		if exists != existedBefore {
 			return engine.Errorf(engine.Unavailable,
 				"the static role %q was created or deleted by a concurrent request: try again", a.role.name)
@@ -170,7 +171,7 @@ func (a *attempt) set(s *session) error {
 		return nil
 	}
 	if !hadNoEffect(err) {
-		if a.appliedDespite(s, err) {
+		if applied := a.probeAfterError(s, err); applied {
 			return nil
 		}
 		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. "+
@@ -197,11 +198,11 @@ func (a *attempt) set(s *session) error {
 		a.dn, describeError(err, a.pending))
 }
 
-// appliedDespite reports whether a retry set the password despite an ambiguous error: a directory or proxy can fail after
+// probeAfterError binds to find out whether a retry set the password despite an ambiguous error. A directory or proxy can fail after
 // every write. It tries the current password first, so that no bind fails while clients have a valid one.
-func (a *attempt) appliedDespite(s *session, cause error) bool {
+func (a *attempt) probeAfterError(s *session, cause error) (applied bool) {
 	if _, responded := ldapconn.ResultCode(cause); !responded || !a.resumed {
-		a.probed = false
+		a.probed = false // the next attempt may bind again
 		return false
 	}
 	if a.probed {
@@ -260,8 +261,9 @@ func (a *attempt) confirm(ctx context.Context, committer engine.Committer, login
 // recordFailure queues a retry. It removes a new role whose first password the directory has refused.
 func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer, by trigger) error {
 	return editRole(ctx, committer, a.role.name, func(req *engine.Request, r *role) error {
-		if a.pending != "" && a.pending == r.Pending {
-			if a.discard && a.role.Next == 0 {
+		isOwnPending := a.pending != "" && a.pending == r.Pending
+		if isOwnPending {
+			if a.discard && !a.role.isStored() {
 				r.erase(req)
 				return nil
 			}

@@ -117,10 +117,14 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 		}
 	}
 	if ok && c.Rejected == 0 {
-		return nil
+		return nil // there is no earlier rejection to clear
 	}
+	return recordBindResult(ctx, committer, c, ok)
+}
 
-	err = editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
+// recordBindResult stores whether the directory accepted the credentials of c. It returns an error if it did not.
+func recordBindResult(ctx context.Context, committer engine.Committer, c *config, ok bool) error {
+	err := editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
 		if ok {
 			stored.Rejected = 0
 		} else if stored.sameCredentials(c) && stored.Server == c.Server {

@@ -123,6 +123,7 @@ func findRoot(ctx context.Context, c *config) (working auth.Secret, _ rotation.L
 	}
 	defer s.Close()
 
+	// A rotation in flight may have set its password. If none is pending, the empty password counts as refused.
 	if login := s.login(c.bindName(), c.Root.Pending); login != rotation.Refused {
 		return "", rotation.Unknown
 	}

@@ -64,39 +64,12 @@ func Execute(t *template.Template, data any) (string, error) { return limit.Exec
 
 func functions() template.FuncMap {
 	return limit.Funcs(template.FuncMap{
-		"random": func(n int) (string, error) {
-			if n < 1 || n > maxRandom {
-				return "", fmt.Errorf("random: 1 to %d", maxRandom)
-			}
-
-			var out strings.Builder
-			for out.Len() < n {
-				chunk := base64.RawURLEncoding.EncodeToString(randomBytes(n))
-				chunk = strings.ReplaceAll(chunk, "-", "")
-				chunk = strings.ReplaceAll(chunk, "_", "")
-				out.WriteString(chunk)
-			}
-			return out.String()[:n], nil
-		},
-		"truncate": func(n int, s string) (string, error) {
-			if n < 1 {
-				return "", errors.New("truncate: 1 or more")
-			}
-			return s[:min(n, len(s))], nil
-		},
-		"truncate_sha256": func(n int, s string) (string, error) {
-			if n < 9 {
-				return "", errors.New("truncate_sha256: 9 or more")
-			}
-			if len(s) <= n {
-				return s, nil
-			}
-			sum := sha256.Sum256([]byte(s[n-8:]))
-			return s[:n-8] + hex.EncodeToString(sum[:])[:8], nil
-		},
-		"uppercase": strings.ToUpper,
-		"lowercase": strings.ToLower,
-		"replace":   limit.Replace,
+		"random":          randomAlphanumeric,
+		"truncate":        truncate,
+		"truncate_sha256": truncateSHA256,
+		"uppercase":       strings.ToUpper,
+		"lowercase":       strings.ToLower,
+		"replace":         limit.Replace,
 		"sha256": func(s string) string {
 			sum := sha256.Sum256([]byte(s))
 			return hex.EncodeToString(sum[:])
@@ -109,6 +82,43 @@ func functions() template.FuncMap {
 		"timestamp": func(layout string) string { return time.Now().UTC().Format(layout) },
 		"uuid":      uuid.NewString,
 	})
+}
+
+func truncate(n int, s string) (string, error) {
+	if n < 1 {
+		return "", errors.New("truncate: 1 or more")
+	}
+	return s[:min(n, len(s))], nil
+}
+
+// truncateSHA256 shortens s to n bytes, the last of which are a hash of the removed part.
+func truncateSHA256(n int, s string) (string, error) {
+	const hashLength = 8
+	if n <= hashLength {
+		return "", errors.New("truncate_sha256: 9 or more")
+	}
+	if len(s) <= n {
+		return s, nil
+	}
+
+	kept, removed := s[:n-hashLength], s[n-hashLength:]
+	sum := sha256.Sum256([]byte(removed))
+	return kept + hex.EncodeToString(sum[:])[:hashLength], nil
+}
+
+func randomAlphanumeric(n int) (string, error) {
+	if n < 1 || n > maxRandom {
+		return "", fmt.Errorf("random: 1 to %d", maxRandom)
+	}
+
+	var out strings.Builder
+	for out.Len() < n {
+		chunk := base64.RawURLEncoding.EncodeToString(randomBytes(n))
+		chunk = strings.ReplaceAll(chunk, "-", "")
+		chunk = strings.ReplaceAll(chunk, "_", "")
+		out.WriteString(chunk)
+	}
+	return out.String()[:n], nil
 }
 
 func randomBytes(n int) []byte {

@@ -127,7 +127,7 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 			unmatched = slices.Delete(unmatched, i, i+1)
 		}
 	}
-	if len(unmatched) > 0 && list != "-" {
+	if len(unmatched) > 0 && list != "-" { // "-" accepts no former name
 		return fmt.Errorf("%v has no parameter with the former name %q", f.Type, unmatched)
 	}
 	return nil
@@ -140,7 +140,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	options := strings.Split(f.Tag.Get("param"), ",")
 	name := options[0]
 	if name == "" {
-		name = strings.TrimPrefix(stored, "-")
+		name = strings.TrimPrefix(stored, "-") // json:"-" gives no name
 	}
 	if name == "" {
 		return nil, fmt.Errorf("it has no name: add a json or param tag")
@@ -167,6 +167,8 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	if !has {
 		return p, nil
 	}
+
+	// Parse the default as a query parameter, and check that the field accepts it.
 	d, _, err := engine.Decode([]engine.Field{p.Field}, nil, map[string][]string{name: {text}}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("invalid default: %w", err)
@@ -196,6 +198,7 @@ func (p *parameter) setType(t reflect.Type) error {
 		"any":       takesJSON,
 	}
 
+	// Specific types come before the kinds that they share: a time.Duration is also an int64.
 	switch k := t.Kind(); {
 	case takesJSON && p.hasOption("object"):
 		p.Type = engine.Object
@@ -250,7 +253,8 @@ func (d *declaration) responseType() reflect.Type {
 
 		kind := d.of.FieldByIndex(p.index).Type
 		if isValue(kind) {
-			kind = reflect.TypeOf(reflect.New(kind).Interface().(Value).Shown())
+			zero := reflect.New(kind).Interface().(Value)
+			kind = reflect.TypeOf(zero.Shown())
 		} else if kind == reflect.TypeFor[time.Duration]() {
 			kind = reflect.TypeFor[int64]()
 		}
@@ -260,7 +264,7 @@ func (d *declaration) responseType() reflect.Type {
 		}
 
 		add(name, kind, fmt.Sprintf("help:%q enum:%q api:%q", p.tag.Get("answer"), p.tag.Get("enum"), p.tag.Get("api")))
-		if p.oldNames != nil && p.old != "" {
+		if p.tracksOldName() {
 			add(p.old+",omitempty", kind, "")
 		}
 	}

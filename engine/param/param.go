@@ -96,7 +96,7 @@ func Update[T any](d engine.Data, v *T) error {
 			return err
 		}
 
-		if p.oldNames != nil && p.old != "" {
+		if p.tracksOldName() {
 			names := to.FieldByIndex(p.oldNames).Addr().Interface().(*OldNames)
 			*names = slices.DeleteFunc(slices.Clone(*names), func(s string) bool { return s == p.old })
 			if name == p.old {
@@ -127,7 +127,7 @@ func Show[T any](v *T) map[string]any {
 		}
 
 		data[p.Name] = p.formatField(f)
-		if p.oldNames != nil && p.old != "" {
+		if p.tracksOldName() {
 			usedOldNames := from.FieldByIndex(p.oldNames).Interface().(OldNames)
 			if slices.Contains(usedOldNames, p.old) {
 				data[p.old] = data[p.Name]

@@ -23,6 +23,9 @@ type parameter struct {
 
 func (p *parameter) hasOption(option string) bool { return slices.Contains(p.options, option) }
 
+// tracksOldName reports whether p has a former name whose use its struct records in OldNames.
+func (p *parameter) tracksOldName() bool { return p.oldNames != nil && p.old != "" }
+
 // givenValue returns a parameter's value as the Go type for t.
 func givenValue(d engine.Data, t engine.Type, name string) any {
 	switch t {

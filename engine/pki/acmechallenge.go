@@ -104,7 +104,7 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 		Expires:    time.Unix(o.Expires, 0).UTC().Format(time.RFC3339),
 		Wildcard:   p.Wildcard,
 	}
-	if p.Status == processing {
+	if p.Status == processing { // in ACME, a challenge has this status, but an authorization does not
 		out.Status = pending
 	}
 	for _, challengeType := range p.challengeTypes() {
@@ -151,6 +151,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, at int64
 	return b.acme.validateChallenge(ctx, committer, at, id)
 }
 
+// validateChallenge handles a queue item, whose id is <account ID>/<order ID>.<index of the authorization>.
 func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer, at int64, id string) error {
 	accountID, rest, _ := strings.Cut(id, "/")
 	orderID, number, _ := strings.Cut(rest, ".")

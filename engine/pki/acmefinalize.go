@@ -175,6 +175,8 @@ func (h *acme) issue(
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// ACME's max_ttl caps the role's default and maximum lifetimes.
 	limit := orDefault(a.MaxTTL, acmeTTL)
 	l.usual = min(l.usual, limit)
 	l.anyUntil = false

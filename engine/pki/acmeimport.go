@@ -65,6 +65,7 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 			return err
 		}
 
+		// The keys are acme/eab/<id>, acme/accounts/<id> and acme/accounts/<id>/<kind>/<id>.
 		switch parts := strings.Split(key, "/"); {
 		case len(parts) == 3 && parts[1] == "eab":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldBinding) error {

@@ -64,6 +64,7 @@ func (h *acme) renewalInfo(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 
+	// The window opens when a third of the lifetime is left, and lasts a quarter of that time.
 	third := cert.NotAfter.Sub(cert.NotBefore) / 3
 	start := cert.NotAfter.Add(-third)
 	end := start.Add(third / 4)

@@ -126,7 +126,8 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 	if err := v.decodePayload(&in); err != nil {
 		return nil, err
 	}
-	if in.Reason < 0 || in.Reason > 10 || in.Reason == 7 {
+	const maxReason, unassignedReason = 10, 7
+	if in.Reason < 0 || in.Reason > maxReason || in.Reason == unassignedReason {
 		return nil, problemf(badReason, "the reason must be a code from RFC 5280, section 5.3.1")
 	}
 
@@ -177,7 +178,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 
 	resp := &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/json"}}
 	if !cert.NotAfter.After(time.Now()) {
-		return resp, nil
+		return resp, nil // an expired certificate needs no revocation
 	}
 	_, err = revoke(ctx, v.Request, v.config, cert, authority)
 	return resp, err

@@ -191,7 +191,8 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	}
 
 	if validity > 0 {
-		h.addToCache(key, cachedResponse{der: der, expires: time.Now().Add(validity / 20), revoked: revoked.Version})
+		cacheFor := validity / 20 // a cached response has at least 95% of its validity left
+		h.addToCache(key, cachedResponse{der: der, expires: time.Now().Add(cacheFor), revoked: revoked.Version})
 	}
 	return der, nil
 }
@@ -220,7 +221,7 @@ func (h *responder) sign(
 			return nil, fmt.Errorf("pki: decode a revocation: %w", err)
 		}
 	}
-	if r.Authority == i.authority() {
+	if r.Authority == i.authority() { // without a revocation, r.Authority is empty
 		t.Status, t.RevokedAt = ocsp.Revoked, time.Unix(r.At, 0)
 	}
 

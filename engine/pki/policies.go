@@ -83,7 +83,7 @@ func parsePolicy(entry string) (policy, error) {
 	var p policy
 	decoder := json.NewDecoder(strings.NewReader(entry))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&p); err != nil || !json.Valid([]byte(entry)) {
+	if err := decoder.Decode(&p); err != nil || !json.Valid([]byte(entry)) { // Decode ignores trailing data
 		return p, engine.Invalidf(
 			"policy_identifiers: %s must be a JSON object with string fields: oid, and optionally cps and notice", entry)
 	}

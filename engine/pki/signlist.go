@@ -206,7 +206,7 @@ func parseTime(v any) (time.Time, error) {
 // ownCRLs parses all CRLs in texts, and checks that i signed them.
 func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error) {
 	signer := *i.cert
-	signer.KeyUsage |= x509.KeyUsageCRLSign
+	signer.KeyUsage |= x509.KeyUsageCRLSign // so that CheckSignatureFrom accepts a CA whose certificate lacks this usage
 
 	for n, text := range texts {
 		lists, err := usertext.CRLs(text)

@@ -409,6 +409,7 @@ func (all importedCAs) importRevocation(
 			path.Base(key))
 	}
 
+	// If the certificate cannot be parsed, its expiry is unknown, so assume one in the far future.
 	v := revocation{At: old.At, Authority: unknownAuthority, From: crlNumber, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
 		digits = hex.EncodeToString(cert.SerialNumber.Bytes())

@@ -71,10 +71,11 @@ func (w *Watch) Resume(q Queue, id string, login Login) {
 
 // Record handles the result of a check. After Refused, the caller repairs the password.
 func (w *Watch) Record(q Queue, id string, login Login) {
+	isLastCheck := w.Next >= w.Until
 	switch {
 	case login == Refused:
-		w.Next = 0
-	case login == Accepted && w.Next >= w.Until:
+		w.Next = 0 // suspended until the repair has finished
+	case login == Accepted && isLastCheck:
 		*w = Watch{}
 	default:
 		w.Schedule(q, id)

@@ -143,6 +143,7 @@ func convertRole(r takeover.Record) takeover.Record {
 		r.Rename("allowed_user_key_types_lengths", "allowed_user_key_lengths")
 	}
 
+	// Drop blank fields so that their defaults apply, except where a zero differs from the default.
 	for name := range r {
 		zeroIsDefault := name != "not_before_duration" && name != "allow_commas_in_identity_templates"
 		if r.IsBlank(name) && zeroIsDefault {

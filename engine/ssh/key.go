@@ -213,6 +213,7 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	}
 
 	bits := keyBits(public)
+	hasFixedSize := bits == 0
 	for name, sizes := range l {
 		typeMatches := name == public.Type() || slices.Contains(shortNames()[name], public.Type())
 		if !typeMatches {
@@ -220,12 +221,12 @@ func (l keyLengths) checkKey(public ssh.PublicKey) error {
 		}
 
 		namesCurve := name == public.Type() && strings.Contains(name, "ecdsa") // such a name implies the length
-		if bits == 0 || slices.Contains(sizes, bits) || namesCurve {
+		if hasFixedSize || slices.Contains(sizes, bits) || namesCurve {
 			return nil
 		}
 	}
 
-	if bits == 0 {
+	if hasFixedSize {
 		return engine.Invalidf("the role does not allow keys of type %s (see allowed_user_key_lengths)", public.Type())
 	}
 	return engine.Invalidf("the role does not allow keys of type %s with %d bits (see allowed_user_key_lengths)", public.Type(), bits)

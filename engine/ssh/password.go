@@ -131,7 +131,8 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	if requested := req.Data.String("username"); requested != "" && requested != user {
-		if r.Users != wildcard && !slices.Contains(r.expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
+		allowed := r.Users == wildcard || slices.Contains(r.expandList(r.Users, r.UsersTemplate, req.Caller), requested)
+		if !allowed {
 			return nil, engine.Invalidf("username %s is not in the role's allowed_users", requested)
 		}
 		user = requested
@@ -209,7 +210,7 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 		if r == nil || r.Type != typeOTP {
 			continue
 		}
-		if r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
+		if r.allowsIP(ip) && !slices.Contains(zero.Roles, name) { // those are added below
 			out.Roles = append(out.Roles, name)
 		}
 	}

@@ -263,7 +263,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 
 // resolveTTL returns a credential's lifetime. If ttl is 0, the role's default applies, or else the mount's.
 func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
-	maxTTL := m.MaxTTL
+	maxTTL := m.MaxTTL // 0: unlimited
 	roleMax := time.Duration(u.MaxTTL) * time.Second
 	isStricter := maxTTL == 0 || roleMax < maxTTL
 	if roleMax > 0 && isStricter {

@@ -106,10 +106,11 @@ var tokenTypes = []string{"default", "service", "batch", "default-service", "def
 // legacy name, then its current name. If the current field is blank, it gets the legacy field's value.
 func (r Record) ConvertTokenFields(aliases ...string) Record {
 	for pair := range slices.Chunk(aliases, 2) {
-		if r.IsBlank(pair[1]) && !r.IsBlank(pair[0]) {
-			r[pair[1]] = r[pair[0]]
+		legacy, current := pair[0], pair[1]
+		if r.IsBlank(current) && !r.IsBlank(legacy) {
+			r[current] = r[legacy]
 		}
-		delete(r, pair[0])
+		delete(r, legacy)
 	}
 
 	var tokenType int

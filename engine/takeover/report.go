@@ -103,7 +103,7 @@ func FormatLossList(losses []Loss, limit, more int) string {
 	}
 
 	var lines []string
-	omitted := more + len(losses)
+	omitted := more + len(losses) // each line subtracts the items that it covers
 	for _, l := range losses {
 		if len(lines) >= limit {
 			break
@@ -113,7 +113,7 @@ func FormatLossList(losses []Loss, limit, more int) string {
 			continue // already folded into an earlier line
 		}
 
-		if len(group) > foldedPaths+1 {
+		if len(group) > foldedPaths+1 { // never "and 1 more"
 			examples := strings.Join(group[:foldedPaths], ", ")
 			lines = append(lines, fmt.Sprintf("  %s and %d more: %s", examples, len(group)-foldedPaths, l.Reason))
 			omitted -= len(group)

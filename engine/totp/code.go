@@ -124,7 +124,7 @@ func (u *usage) validate(k *key, code string, now time.Time) (bool, error) {
 			continue
 		}
 		if !slices.Contains(u.Steps, candidate) {
-			*u = usage{Steps: append(u.Steps, candidate)}
+			*u = usage{Steps: append(u.Steps, candidate)} // also clears the failures
 			return true, nil
 		}
 		reused = true
