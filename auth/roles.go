@@ -36,18 +36,18 @@ func DescribeLogin(role *engine.Role, login func(sample string) *engine.Grant) {
 		role.Alias = first.Alias
 	}
 
-	l := &engine.Login{Metadata: map[string]string{}, CustomMetadata: first.CustomMetadata, Groups: len(first.Groups) > 0}
+	described := &engine.Login{Metadata: map[string]string{}, CustomMetadata: first.CustomMetadata, Groups: len(first.Groups) > 0}
 	for key, value := range first.MetadataOfAlias() {
 		switch other, found := second.MetadataOfAlias()[key]; {
 		case !found:
-			l.AnyKey = true
+			described.AnyKey = true
 		case other == value:
-			l.Metadata[key] = value
+			described.Metadata[key] = value
 		default:
-			l.VariableKeys = append(l.VariableKeys, key)
+			described.VariableKeys = append(described.VariableKeys, key)
 		}
 	}
-	role.Login = l
+	role.Login = described
 }
 
 // FixAlias describes a role whose logins all get the same alias, with the role's name under nameKey in its metadata.

@@ -53,7 +53,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 
 	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
-		key := r.Text("hmac_key")
+		hmacKey := r.Text("hmac_key")
 		idPrefix := cmp.Or(r.Text("secret_id_prefix"), "secret_id/")
 		nameToHash := name
 		if r.IsBlank("lower_case_role_name") {
@@ -71,7 +71,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		if !stored {
 			return nil
 		}
-		return m.importSecretIDs(ctx, from, into, name, key, idPrefix+vaultHash(key, nameToHash)+"/")
+		return m.importSecretIDs(ctx, from, into, name, hmacKey, idPrefix+vaultHash(hmacKey, nameToHash)+"/")
 	})
 	if err != nil {
 		return err
@@ -178,10 +178,10 @@ func (m *Method) importSecretID(ctx context.Context, req *engine.Request, name, 
 		return err
 	}
 
-	h := importedHash(key, r.UID, vaultHMAC)
-	req.Storage.Put(accessorKey(r.UID, s.Accessor), []byte(h))
+	storedHash := importedHash(key, r.UID, vaultHMAC)
+	req.Storage.Put(accessorKey(r.UID, s.Accessor), []byte(storedHash))
 	if s.Expires != 0 {
-		req.Due.Add(s.Expires, dueSecretID(r.UID, h))
+		req.Due.Add(s.Expires, dueSecretID(r.UID, storedHash))
 	}
-	return storage.PutJSON(req.Storage, secretKey(r.UID, h), s)
+	return storage.PutJSON(req.Storage, secretKey(r.UID, storedHash), s)
 }

@@ -52,8 +52,8 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 		}
 	}
 
-	for _, at := range roleIDKeys(key, id) {
-		req.Storage.Put(at, []byte(name))
+	for _, indexKey := range roleIDKeys(key, id) {
+		req.Storage.Put(indexKey, []byte(name))
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[st
 }
 
 func unindexRoleID(req *engine.Request, key []byte, id string) {
-	for _, at := range roleIDKeys(key, id) {
-		req.Storage.Delete(at)
+	for _, indexKey := range roleIDKeys(key, id) {
+		req.Storage.Delete(indexKey)
 	}
 }

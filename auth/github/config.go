@@ -138,19 +138,21 @@ func (c *config) warnings(mount engine.Mount, old *config) []string {
 //
 // An unchanged name is never looked up again: after a rename, anyone can register it. A changed name or server never inherits the old ID.
 func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c, old *config) (int64, error) {
-	given := c.OrganizationID
+	requestedID := c.OrganizationID
 	if strings.EqualFold(c.Organization, old.Organization) && c.apiURL() == old.apiURL() {
-		return cmp.Or(given, old.OrganizationID), nil
+		return cmp.Or(requestedID, old.OrganizationID), nil
 	}
-	if given != 0 && given != old.OrganizationID {
-		return given, nil
+	if requestedID != 0 && requestedID != old.OrganizationID {
+		return requestedID, nil
 	}
 
 	// A client that writes back what it read sends the old ID with the new name. That is correct only after a rename.
-	found, err := engine.Once(req, "organization "+c.apiURL()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
+	currentID, err := engine.Once(req, "organization "+c.apiURL()+c.Organization, func() (int64, error) {
+		return m.lookUpOrganization(ctx, c)
+	})
 	switch {
-	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup
-		return given, nil
+	case errors.Is(err, errUnauthorized) && requestedID != 0: // a private server allows no anonymous lookup
+		return requestedID, nil
 	case errors.Is(err, errUnauthorized), errors.Is(err, errForbidden):
 		return 0, engine.Invalidf("this server cannot find the organization %q on GitHub: "+
 			"check the name and base_url, or set organization_id", c.Organization)
@@ -158,11 +160,11 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 		return 0, err
 	}
 
-	if given != 0 && given != found {
+	if requestedID != 0 && requestedID != currentID {
 		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: "+
-			"set organization_id to the new ID, or omit organization_id", given, c.Organization, found)
+			"set organization_id to the new ID, or omit organization_id", requestedID, c.Organization, currentID)
 	}
-	return found, nil
+	return currentID, nil
 }
 
 func (m *Method) lookUpOrganization(ctx context.Context, c *config) (int64, error) {

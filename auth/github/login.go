@@ -92,17 +92,17 @@ func (m *Method) authorize(ctx context.Context, req *engine.Request, c *config, 
 		return nil, err
 	}
 
-	ofTeams, err := m.teams.policiesOf(ctx, req, who.teams...)
+	teamPolicies, err := m.teams.policiesOf(ctx, req, who.teams...)
 	if err != nil {
 		return nil, err
 	}
-	ofUser, err := m.users.policiesOf(ctx, req, who.user.Login)
+	userPolicies, err := m.users.policiesOf(ctx, req, who.user.Login)
 	if err != nil {
 		return nil, err
 	}
 
 	params := c.Token
-	params.Policies = slices.Concat(params.Policies, ofTeams, ofUser)
+	params.Policies = slices.Concat(params.Policies, teamPolicies, userPolicies)
 	return &params, nil
 }
 

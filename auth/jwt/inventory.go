@@ -20,7 +20,7 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 
 		// Keep Bind's list of subjects, but rule out the aliases that the bound claims forbid.
 		subjects, _ := out.Subjects(engine.Alias{})
-		out.Subjects = func(a engine.Alias) ([]string, bool) { return subjects, r.canCreate(a) }
+		out.Subjects = func(a engine.Alias) ([]string, bool) { return subjects, r.allowsAlias(a) }
 
 		var err error
 		auth.DescribeLogin(&out, func(sample string) (g *engine.Grant) {
@@ -58,8 +58,8 @@ func sampleGrant(r role, name, sample string) (*engine.Grant, error) {
 	return r.grant(name, c)
 }
 
-// canCreate reports whether the bound claims of r allow a login that results in the alias.
-func (r *role) canCreate(alias engine.Alias) bool {
+// allowsAlias reports whether the bound claims of r allow a login that results in the alias.
+func (r *role) allowsAlias(alias engine.Alias) bool {
 	for claim, key := range r.Mappings {
 		if value, known := alias.Metadata[key]; known && !r.allowsClaim(claim, value) {
 			return false

@@ -16,8 +16,8 @@ type leeway int64
 // Take accepts seconds or a duration string. Any negative value becomes -1.
 func (l *leeway) Take(given any) error {
 	text := strings.Trim(string(given.(json.RawMessage)), `" `)
-	after, negative := strings.CutPrefix(text, "-")
-	d, err := engine.ParseDuration(after)
+	magnitude, negative := strings.CutPrefix(text, "-")
+	d, err := engine.ParseDuration(magnitude)
 	if negative {
 		*l = -1
 	} else {
@@ -29,13 +29,13 @@ func (l *leeway) Take(given any) error {
 // Shown implements param.Value.
 func (l *leeway) Shown() any { return int64(*l) }
 
-// secondsOr returns the leeway in seconds, or standard if it is unset.
-func (l leeway) secondsOr(standard float64) float64 {
+// secondsOr returns the leeway in seconds, or fallback if it is unset.
+func (l leeway) secondsOr(fallback float64) float64 {
 	switch {
 	case l < 0:
 		return 0
 	case l == 0:
-		return standard
+		return fallback
 	}
 	return float64(l)
 }

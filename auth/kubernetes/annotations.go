@@ -19,25 +19,25 @@ const annotationPrefix = "vault.hashicorp.com/alias-metadata-"
 // rule whose template has no value is skipped.
 func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint64, jwt string, who account) (map[string]string, error) {
 	client := m.clientFor(conf, version)
-	reviewer, whose, err := m.reviewer(client, conf, jwt)
+	reviewerJWT, tokenOwner, err := m.reviewer(client, conf, jwt)
 	if err != nil {
 		return nil, err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, client.Client, string(reviewer), who.Namespace, who.Name)
+	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, client.Client, string(reviewerJWT), who.Namespace, who.Name)
 
-	refused, _ := errors.AsType[*kube.StatusError](err)
-	wasDeleted := refused != nil && refused.Status == http.StatusNotFound
+	statusErr, _ := errors.AsType[*kube.StatusError](err)
+	wasDeleted := statusErr != nil && statusErr.Status == http.StatusNotFound
 	wasRecreated := err == nil && uid != who.UID
 	switch {
 	case wasDeleted || wasRecreated:
 		return nil, engine.Errorf(engine.Denied, "lookup failed: the token's service account %s/%s was deleted; log in with a new token",
 			who.Namespace, who.Name)
-	case refused != nil && refused.Status == http.StatusForbidden:
-		return nil, engine.Errorf(whose.blame(), "lookup failed: use_annotations_as_alias_metadata is set, "+
-			"but %s does not let %s read service accounts; %s", conf.Host, whose, refused.Role)
+	case statusErr != nil && statusErr.Status == http.StatusForbidden:
+		return nil, engine.Errorf(tokenOwner.blame(), "lookup failed: use_annotations_as_alias_metadata is set, "+
+			"but %s does not let %s read service accounts; %s", conf.Host, tokenOwner, statusErr.Role)
 	case errors.Is(err, kube.ErrNotKube):
 		return nil, &engine.Error{
 			Kind: engine.Upstream,
@@ -46,7 +46,7 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 				"check that kubernetes_host is a Kubernetes API server",
 		}
 	case err != nil:
-		return nil, m.explain(conf.Host, whose, err)
+		return nil, m.explain(conf.Host, tokenOwner, err)
 	}
 	return annotations, nil
 }

@@ -26,18 +26,18 @@ func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint6
 	}
 
 	client := m.clientFor(conf, version)
-	reviewer, whose, err := m.reviewer(client, conf, jwt)
+	reviewerJWT, tokenOwner, err := m.reviewer(client, conf, jwt)
 	if err != nil {
 		return err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	set, err := client.NamespaceLabels(ctx, string(reviewer), who.Namespace)
+	namespaceLabels, err := client.NamespaceLabels(ctx, string(reviewerJWT), who.Namespace)
 	if err != nil {
-		return m.explainNamespace(conf.Host, whose, err)
+		return m.explainNamespace(conf.Host, tokenOwner, err)
 	}
-	if !selector.Matches(labels.Set(set)) {
+	if !selector.Matches(labels.Set(namespaceLabels)) {
 		return errNamespace()
 	}
 	return nil
@@ -45,14 +45,15 @@ func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint6
 
 func errNamespace() error { return engine.Errorf(engine.Denied, "namespace not authorized") }
 
-func (m *Method) explainNamespace(host string, w whose, err error) error {
-	refused, _ := errors.AsType[*kube.StatusError](err)
+func (m *Method) explainNamespace(host string, tokenOwner whose, err error) error {
+	statusErr, _ := errors.AsType[*kube.StatusError](err)
 	switch {
-	case refused != nil && refused.Status == http.StatusNotFound:
+	case statusErr != nil && statusErr.Status == http.StatusNotFound:
 		return errNamespace()
-	case refused != nil && refused.Status == http.StatusForbidden:
-		return engine.Errorf(w.blame(), "lookup failed: the role has a namespace selector, but %s does not let %s read namespaces; %s",
-			host, w, refused.Role)
+	case statusErr != nil && statusErr.Status == http.StatusForbidden:
+		return engine.Errorf(tokenOwner.blame(),
+			"lookup failed: the role has a namespace selector, but %s does not let %s read namespaces; %s",
+			host, tokenOwner, statusErr.Role)
 	case errors.Is(err, kube.ErrNotKube):
 		return &engine.Error{
 			Kind: engine.Upstream,
@@ -60,5 +61,5 @@ func (m *Method) explainNamespace(host string, w whose, err error) error {
 			Text: "lookup failed: " + host + " did not return the namespace; check that kubernetes_host is a Kubernetes API server",
 		}
 	}
-	return m.explain(host, w, err)
+	return m.explain(host, tokenOwner, err)
 }

@@ -54,42 +54,42 @@ func (s *Server) Dial(ctx context.Context) (*Conn, error) {
 		return nil, err
 	}
 
-	var failed error
+	var dialErrs error
 	for _, u := range urls {
 		conn, err := s.dial(ctx, u)
 		if err == nil {
 			return conn, nil
 		}
-		failed = errors.Join(failed, fmt.Errorf("%s: %w", u.Host, err))
+		dialErrs = errors.Join(dialErrs, fmt.Errorf("%s: %w", u.Host, err))
 		if ctx.Err() != nil {
 			break
 		}
 	}
-	return nil, failed
+	return nil, dialErrs
 }
 
 func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	timeout := time.Duration(s.ConnectTimeout) * time.Second
-	opening, cancel := context.WithTimeout(ctx, timeout)
+	connectCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	port := map[string]string{"ldap": ldap.DefaultLdapPort, "ldaps": ldap.DefaultLdapsPort}[u.Scheme]
 	if u.Port() != "" {
 		port = u.Port()
 	}
-	secure, err := s.tlsConfig(u.Hostname())
+	config, err := s.tlsConfig(u.Hostname())
 	if err != nil {
 		return nil, err
 	}
 
-	wire, err := egress.Dial(opening, "tcp", net.JoinHostPort(u.Hostname(), port))
+	wire, err := egress.Dial(connectCtx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
 		return nil, err
 	}
 
 	// The library takes no context, so closing the socket cancels its requests.
 	stop := context.AfterFunc(ctx, func() { wire.Close() })
-	conn, err := s.open(opening, wire, u.Scheme == "ldaps", secure)
+	conn, err := s.open(connectCtx, wire, u.Scheme == "ldaps", config)
 	if err != nil {
 		stop()
 		wire.Close()
@@ -99,12 +99,12 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 }
 
 // open runs the handshake within connection_timeout, and then starts request_timeout.
-func (s *Server) open(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
+func (s *Server) open(ctx context.Context, wire net.Conn, ldaps bool, config *tls.Config) (*ldap.Conn, error) {
 	connectTimeout := time.Duration(s.ConnectTimeout) * time.Second
 	if err := wire.SetDeadline(time.Now().Add(connectTimeout)); err != nil {
 		return nil, err
 	}
-	conn, err := s.handshake(ctx, &limitedConn{wire, MaxBytes}, ldaps, secure)
+	conn, err := s.handshake(ctx, &limitedConn{wire, MaxBytes}, ldaps, config)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (s *Server) open(ctx context.Context, wire net.Conn, ldaps bool, secure *tl
 }
 
 // handshake starts LDAP on wire, with LDAPS or StartTLS if configured.
-func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
+func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, config *tls.Config) (*ldap.Conn, error) {
 	if s.StartTLS && !ldaps {
 		if err := requestTLS(wire); err != nil {
 			return nil, err
@@ -128,7 +128,7 @@ func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secur
 
 	encrypted := ldaps || s.StartTLS
 	if encrypted {
-		t := tls.Client(wire, secure)
+		t := tls.Client(wire, config)
 		if err := t.HandshakeContext(ctx); err != nil {
 			return nil, err
 		}

@@ -135,7 +135,8 @@ func (c *connection) settings(password string) dbms.Settings {
 	}
 	s := dbms.Settings{
 		URL: c.URL, Username: c.Username, Password: dbms.Secret(password), CA: dbms.Secret(c.CA), Certificate: dbms.Secret(c.Certificate), Key: dbms.Secret(c.Key),
-		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.open(), MaxIdle: c.maxIdle(), MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
+		Escaped: c.Escaped, Hash: c.Hash, MaxOpen: c.maxOpen(), MaxIdle: c.maxIdle(),
+		MaxLifetime: time.Duration(c.MaxLifetime) * time.Second,
 	}
 	c.params().apply(c, &s)
 	return s

@@ -129,7 +129,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	}
 	if l.Name == "" {
 		if l.Maker != b.id { // otherwise pluginUser has deleted the user, or logged its name
-			l.logUnknown(b)
+			l.logPossibleOrphan(b)
 		}
 		return nil
 	}

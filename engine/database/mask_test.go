@@ -66,7 +66,7 @@ func TestNoPartOfAPasswordIsShown(t *testing.T) {
 			if syntax.mask != nil && syntax.mask(text) != strings.Replace(syntax.template, "#", "*****", 1) {
 				t.Fatalf("%q is shown as %q", text, syntax.mask(text))
 			}
-			for _, shown := range []string{maskAny(text), redact(text, dbms.Settings{URL: text}), redact(password, dbms.Settings{URL: text})} {
+			for _, shown := range []string{maskPasswords(text), redact(text, dbms.Settings{URL: text}), redact(password, dbms.Settings{URL: text})} {
 				if strings.Contains(shown, "Z") {
 					t.Fatalf("a plugin's %q is shown as %q", text, shown)
 				}

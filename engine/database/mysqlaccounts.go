@@ -30,8 +30,8 @@ func (r *role) leaseAccounts(c *connection, k kind, displayName, user string) *m
 	accounts := r.accounts(c)
 	if accounts != nil {
 		// The name is random only if the template yields another one this time.
-		again, err := c.username(k, displayName, r.name)
-		accounts.FixedName = err != nil || again == user
+		secondName, err := c.username(k, displayName, r.name)
+		accounts.FixedName = err != nil || secondName == user
 	}
 	return accounts
 }

@@ -90,13 +90,13 @@ func (c *connection) readKind(kinds map[string]kind, d engine.Data) (kind, error
 	case !ok:
 		return k, engine.Invalidf("unknown plugin_name %q: this server supports only %s", c.Plugin, pluginNames(kinds))
 	case changesKind || c.External != nil:
-		return k, c.otherKind(before)
+		return k, c.kindChangeError(before)
 	}
 	return k, nil
 }
 
-// otherKind is the error for a write that would change the type of database of c.
-func (c *connection) otherKind(before string) error {
+// kindChangeError is the error for a write that would change the type of database of c.
+func (c *connection) kindChangeError(before string) error {
 	return engine.Invalidf("the connection %q uses %s and cannot switch to this plugin: "+
 		"delete the connection first, or choose another connection name", c.name, before)
 }
@@ -131,16 +131,16 @@ func (c *connection) readParams(d engine.Data) (warnings []string, err error) {
 		return nil, engine.Invalidf("username: %s", quotable)
 	}
 
-	warnings, err = c.checkForeign(d)
+	warnings, err = c.checkOtherKindsParams(d)
 	if err != nil {
 		return nil, err
 	}
 	return warnings, c.params().readParams(c, d)
 }
 
-// checkForeign rejects security parameters of other kinds of database, and warns about their other parameters.
+// checkOtherKindsParams rejects security parameters of other kinds of database, and warns about their other parameters.
 // It accepts zero values, because clients send those for every parameter.
-func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) {
+func (c *connection) checkOtherKindsParams(d engine.Data) (warnings []string, err error) {
 	own := c.params().names()
 	for _, f := range slices.Concat(sqlFields(), kindFields()) {
 		if slices.Contains(own, f.Name) || !isSet(d, f) {

@@ -70,7 +70,7 @@ func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Valu
 		return nil
 	}
 	if doubtful(err) {
-		u.record.logUnknown(u.backend, "display_name", displayName, "error", err)
+		u.record.logPossibleOrphan(u.backend, "display_name", displayName, "error", err)
 		return upstream(fmt.Sprintf("failed to create a user for the role %q; "+
 			"the database may now have a user without a lease", u.role.name), err)
 	}
@@ -94,8 +94,8 @@ func (u *pluginUser) drop(ctx context.Context) error {
 	return err
 }
 
-// logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
-func (l lent) logUnknown(b *backend, details ...any) {
+// logPossibleOrphan reports that a plugin may have created the user of l, whose name the server never stored.
+func (l lent) logPossibleOrphan(b *backend, details ...any) {
 	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
 	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. "+
 		"The 'role' and 'requested' fields show the user's role and approximate creation time",

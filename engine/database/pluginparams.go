@@ -90,7 +90,7 @@ func (c *connection) pluginDetails() map[string]any {
 			delete(details, name)
 		case "connection_url":
 			if text, isString := value.(string); isString {
-				details[name] = maskAny(text)
+				details[name] = maskPasswords(text)
 			}
 		}
 	}
@@ -143,9 +143,9 @@ func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request
 
 	ctx, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
-	config, err := initialize(ctx, b.plugins, c, c.Password)
+	config, err := initializePlugin(ctx, b.plugins, c, c.Password)
 	if refused(err) && c.Root.Pending != "" { // an unfinished rotation may have changed the password
-		if _, pendingErr := initialize(ctx, b.plugins, c, c.Root.Pending); pendingErr == nil {
+		if _, pendingErr := initializePlugin(ctx, b.plugins, c, c.Root.Pending); pendingErr == nil {
 			err = nil // the returned configuration is not stored: it has the pending password
 		}
 	}
@@ -163,8 +163,8 @@ func (b *backend) writePluginConnection(ctx context.Context, req *engine.Request
 	return warn(warnings), c.save(req.Storage)
 }
 
-// initialize starts a new instance of the plugin, and returns the configuration that it asks to store.
-func initialize(ctx context.Context, plugins engine.DatabasePlugins, c *connection, password string) (map[string]any, error) {
+// initializePlugin starts a new instance of the plugin, and returns the configuration that it asks to store.
+func initializePlugin(ctx context.Context, plugins engine.DatabasePlugins, c *connection, password string) (map[string]any, error) {
 	p := openPlugin(plugins, c.settings(password), c.Verify) // outside the pool, which other requests may be using
 	defer p.Close()
 	if err := p.start(ctx); err != nil {
@@ -178,7 +178,7 @@ func (c *connection) readPlugin(ctx context.Context, plugins engine.DatabasePlug
 	before := c.Plugin
 	wasBuiltin := before != "" && c.External == nil
 	if wasBuiltin {
-		return c.otherKind(before)
+		return c.kindChangeError(before)
 	}
 
 	c.External = cmp.Or(c.External, &externalConfig{})
@@ -216,7 +216,7 @@ func (c *connection) readPluginConfig(req *engine.Request) error {
 	config := pluginConfigOf(c.settings(c.Password))
 	maps.Copy(config, given)
 
-	if err := c.readURL(req.Data, maskAny); err != nil {
+	if err := c.readURL(req.Data, maskPasswords); err != nil {
 		return err
 	}
 	login := map[string]string{"connection_url": c.URL, "username": req.Data.String("username"), "password": req.Data.String("password")}

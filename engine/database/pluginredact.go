@@ -63,8 +63,8 @@ func findPasswords(url string) (spans [][]int) {
 	return spans
 }
 
-// maskAny hides the passwords in a connection_url of unknown syntax.
-func maskAny(url string) string {
+// maskPasswords hides the passwords in a connection_url of unknown syntax.
+func maskPasswords(url string) string {
 	var masked strings.Builder
 	consumed := 0
 	for _, span := range findPasswords(url) {
@@ -120,19 +120,19 @@ func decodings(value string) []string {
 }
 
 // secretsIn returns the strings in a JSON value that are nested under a key that matches secretName.
-func secretsIn(value any, secret bool) (found []string) {
+func secretsIn(value any, underSecretKey bool) (found []string) {
 	switch value := value.(type) {
 	case string:
-		if secret {
+		if underSecretKey {
 			return []string{value}
 		}
 	case []any:
 		for _, item := range value {
-			found = append(found, secretsIn(item, secret)...)
+			found = append(found, secretsIn(item, underSecretKey)...)
 		}
 	case map[string]any:
 		for name, member := range value {
-			found = append(found, secretsIn(member, secret || secretName.MatchString(name))...)
+			found = append(found, secretsIn(member, underSecretKey || secretName.MatchString(name))...)
 		}
 	}
 	return found

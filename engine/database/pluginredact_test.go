@@ -36,7 +36,7 @@ func TestPluginURLIsMasked(t *testing.T) {
 		"server=h; password={{password}};database=x":                "",
 		"{{username}}/{{password}}@h/s?x=a@b":                       "",
 	} {
-		if got := maskAny(url); got != cmp.Or(want, url) {
+		if got := maskPasswords(url); got != cmp.Or(want, url) {
 			t.Errorf("%s is shown as %s", url, got)
 		}
 		if got := redact("SECRET is wrong", dbms.Settings{URL: url}); strings.Contains(url, "SECRET") && got != "[redacted] is wrong" {
@@ -48,7 +48,7 @@ func TestPluginURLIsMasked(t *testing.T) {
 func FuzzMaskAny(f *testing.F) {
 	f.Add("u/p@h;pwd={a};password='b' pwd=")
 	f.Fuzz(func(t *testing.T, url string) {
-		if masked := maskAny(url); masked != url && !strings.Contains(masked, "*****") {
+		if masked := maskPasswords(url); masked != url && !strings.Contains(masked, "*****") {
 			t.Errorf("%q is shown as %q", url, masked)
 		}
 	})

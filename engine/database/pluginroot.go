@@ -26,20 +26,20 @@ func (b *backend) startPlugin(ctx context.Context, c *connection) error {
 // apply a change late, so no password is discarded until one is set. If the plugin does not verify logins and its database
 // refuses a repeated password, retries never succeed once an unconfirmed attempt has set the password.
 func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
-	srv, already, err := b.server(ctx, c)
+	srv, usesPending, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err
 	}
 	p := srv.(*pluginServer)
 	change := dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
-	if already && b.kindOf(c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
+	if usesPending && b.kindOf(c).acceptsPassword(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
 
 	setWith := func(password string) error { // uses a new instance, which must log in: see trySetRoot
-		own := openPlugin(b.plugins, c.settings(password), false)
-		defer own.Close()
-		return own.Run(ctx, c.Rotation, change)
+		instance := openPlugin(b.plugins, c.settings(password), false)
+		defer instance.Close()
+		return instance.Run(ctx, c.Rotation, change)
 	}
 	setErr := setWith(c.Password)
 	isFirstAttempt := c.Root.Tries == 0
@@ -48,14 +48,14 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 	}
 
 	newLoginErr := p.login(ctx, c.Username, c.Root.Pending)
-	unchanged := false
+	onlyOldWorks := false
 	if refused(newLoginErr) {
 		oldLoginErr := p.login(ctx, c.Username, c.Password)
-		unchanged = oldLoginErr == nil
+		onlyOldWorks = oldLoginErr == nil
 	}
 
 	if setErr != nil {
-		if unchanged {
+		if onlyOldWorks {
 			return false, false, setErr
 		}
 		// An earlier attempt may have set it. Only a change that logs in with the new password can tell.
@@ -65,7 +65,7 @@ func (b *backend) trySetPluginRoot(ctx context.Context, c *connection) (set, sur
 		return true, true, nil
 	}
 
-	if unchanged {
+	if onlyOldWorks {
 		return false, false, &dbms.Failure{
 			Text: "the plugin reported success, but only the old password works: check root_rotation_statements",
 		}

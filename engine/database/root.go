@@ -50,7 +50,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 			return err
 		case c.Username == "" || c.Password == "":
 			return engine.Invalidf("unable to rotate root credentials: the connection %q does not set username and password", name)
-		case c.URL != "" && !strings.Contains(c.URL, "{{password}}") && (c.External == nil || maskAny(c.URL) != c.URL):
+		case c.URL != "" && !strings.Contains(c.URL, "{{password}}") && (c.External == nil || maskPasswords(c.URL) != c.URL):
 			return engine.Invalidf("unable to rotate root credentials: connection_url of %q must contain {{username}} and {{password}}, not the password itself", name)
 		}
 		if c.Root.Pending == "" {

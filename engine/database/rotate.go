@@ -28,7 +28,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	}
 	defer release()
 	if check {
-		return b.runCheck(ctx, committer, id)
+		return b.repairPassword(ctx, committer, id)
 	}
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.resumeRoot(ctx, committer, name)
@@ -101,7 +101,7 @@ func (s *static) intend(ctx context.Context, req *engine.Request) error {
 	if err != nil {
 		return err
 	}
-	if s.inDoubt() && unfenced(c) {
+	if s.inDoubt() && mayApplyLate(c) {
 		s.Watch.Extend()
 	}
 	if s.Pending == "" || s.Doubt == 0 {
@@ -152,7 +152,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 			if ferr := f.record(ctx, committer, name); ferr != nil {
 				b.logger.Warn("failed to record a failed password rotation", "role", name, "error", ferr)
 			}
-			if f.working == s.Pending {
+			if f.workingPassword == s.Pending {
 				return upstream(fmt.Sprintf("the static role %q has its new password, but the rotation did not finish and will be retried", name), err)
 			}
 			return upstream(fmt.Sprintf("the password of the static role %q could not be changed", name), err)

@@ -138,14 +138,14 @@ func (c *connection) authentication() string {
 	return "password"
 }
 
-// open returns the limit on open connections. The default is applied here, so that a stored 0 reads back as 0.
-func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
+// maxOpen returns the limit on open connections. The default is applied here, so that a stored 0 reads back as 0.
+func (c *connection) maxOpen() int { return cmp.Or(c.MaxOpen, defaultOpen) }
 
 // maxIdle returns the limit on idle connections. A stored 0 means the open limit, and reads back as 0.
 func (c *connection) maxIdle() int {
-	exceedsOpen := c.open() > 0 && c.MaxIdle > c.open()
+	exceedsOpen := c.maxOpen() > 0 && c.MaxIdle > c.maxOpen()
 	if c.MaxIdle == 0 || exceedsOpen {
-		return max(c.open(), 0)
+		return max(c.maxOpen(), 0)
 	}
 	return c.MaxIdle
 }

@@ -22,11 +22,11 @@ type staticFailure struct {
 	pending  string
 	doubt    bool // this attempt may have set pending
 	rejected bool // the database responded with an error
-	// replace means that the database rejects pending, which an earlier attempt may have set.
-	replace bool
-	working string // the password to give to clients; "": unknown
-	refused bool   // the database refused the password that clients get
-	assumed bool   // no login has confirmed working
+	// replacePending means that the database rejects pending, which an earlier attempt may have set.
+	replacePending  bool
+	workingPassword string // the password to give to clients; "": unknown
+	currentRefused  bool   // the database refused the password that clients get
+	assumed         bool   // no login has confirmed workingPassword
 }
 
 // isRejection reports whether err is the database's own response to a statement.
@@ -50,7 +50,7 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	mayHaveChanged := f.doubt || isRetry || len(s.Earlier) > 0
 	rateLimited := s.Probed && !sampled
 	if !mayHaveChanged || rateLimited {
-		f.replace = rejectedRetry && !f.doubt
+		f.replacePending = rejectedRetry && !f.doubt
 		return
 	}
 
@@ -60,12 +60,12 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	// A plugin reports outages, rejections and wrong passwords alike, so rule out an outage first.
 	if c.External != nil {
 		if err := k.login(ctx, c, c.Username, c.Password); err != nil {
-			f.replace = rejectedRetry && f.Manual
+			f.replacePending = rejectedRetry && f.Manual
 			return
 		}
 	}
 	mayReplace := !f.doubt || sampled
-	f.replace = rejectedRetry && mayReplace
+	f.replacePending = rejectedRetry && mayReplace
 
 	f.findWorkingPassword(ctx, k, c, s)
 }
@@ -77,7 +77,7 @@ func (f *staticFailure) findWorkingPassword(ctx context.Context, k kind, c *conn
 	if current != "" {
 		err := k.login(ctx, c, s.Username, current)
 		if err == nil {
-			f.working = current
+			f.workingPassword = current
 			return
 		}
 		if !refused(err) {
@@ -85,7 +85,7 @@ func (f *staticFailure) findWorkingPassword(ctx context.Context, k kind, c *conn
 		}
 	}
 
-	f.refused = true
+	f.currentRefused = true
 	others := []string{s.Pending, s.Password}
 	if len(s.Earlier) > 0 {
 		others = append(others, s.Earlier[rand.N(len(s.Earlier))]) // trying all would lock the account
@@ -95,7 +95,7 @@ func (f *staticFailure) findWorkingPassword(ctx context.Context, k kind, c *conn
 			continue
 		}
 		if k.acceptsPassword(ctx, c, s.Username, password) {
-			f.working = password
+			f.workingPassword = password
 			return
 		}
 	}
@@ -104,10 +104,10 @@ func (f *staticFailure) findWorkingPassword(ctx context.Context, k kind, c *conn
 // assumePending selects the pending password if a statement set it before err, even though no login worked.
 // The account may not allow logins from this node.
 func (f *staticFailure) assumePending(err error) {
-	if e, ok := errors.AsType[*dbms.Failure](err); ok && e.Applied && f.working == "" {
-		f.working = f.pending
+	if e, ok := errors.AsType[*dbms.Failure](err); ok && e.Applied && f.workingPassword == "" {
+		f.workingPassword = f.pending
 		f.assumed = true
-		f.replace = false
+		f.replacePending = false
 	}
 }
 
@@ -115,7 +115,7 @@ func (f *staticFailure) assumePending(err error) {
 // A built-in database needs a single statement for this, because a login does not prove that later statements ran.
 func (f *staticFailure) alreadySet(c *connection, s *static) bool {
 	rejectedRetry := f.rejected && s.isRetry()
-	if f.working != s.Pending || !rejectedRetry {
+	if f.workingPassword != s.Pending || !rejectedRetry {
 		return false
 	}
 	if c.External != nil {
@@ -153,25 +153,25 @@ func (f *staticFailure) apply(s *static) {
 		s.Doubt-- // the attempt was counted when it started, and is now known to have had no effect
 	}
 
-	hasLoginResult := f.working != "" || f.refused
+	hasLoginResult := f.workingPassword != "" || f.currentRefused
 	if hasLoginResult {
-		s.Probed = f.working == "" || f.assumed // no login succeeded
+		s.Probed = f.workingPassword == "" || f.assumed // no login succeeded
 	}
-	if f.working != "" {
-		s.Applied = f.working == s.Pending
+	if f.workingPassword != "" {
+		s.Applied = f.workingPassword == s.Pending
 		if !s.Applied {
-			s.Password = f.working
+			s.Password = f.workingPassword
 		}
 	}
 
-	if !f.replace {
+	if !f.replacePending {
 		return
 	}
 	switch {
 	case !s.Applied:
 		s.Earlier = append(s.Earlier, s.Pending)
 		s.Doubt = 0
-	case !f.doubt || f.refused: // the database refuses to set it twice, so only a new password can finish the rotation
+	case !f.doubt || f.currentRefused: // the database refuses to set it twice, so only a new password can finish the rotation
 		s.Password = s.Pending
 		s.Applied = false
 		s.Doubt = 0

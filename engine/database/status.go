@@ -18,7 +18,7 @@ func (*backend) LeaseSystem(revoke []byte) string {
 
 // RotationStatus implements engine.Rotator.
 func (*backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
-	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
+	id, isWatch := strings.CutPrefix(id, rotation.WatchPrefix)
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		c, err := loadConnection(ctx, req.Storage, name)
 		if err != nil {
@@ -27,7 +27,7 @@ func (*backend) RotationStatus(ctx context.Context, req *engine.Request, id stri
 		if c == nil {
 			return nil, nil
 		}
-		return &engine.RotationStatus{System: name, Failed: !check && c.Root.Tries > 0}, nil
+		return &engine.RotationStatus{System: name, Failed: !isWatch && c.Root.Tries > 0}, nil
 	}
 
 	s, err := loadStatic(ctx, req.Storage, strings.TrimPrefix(id, staticWork))
@@ -37,5 +37,5 @@ func (*backend) RotationStatus(ctx context.Context, req *engine.Request, id stri
 	if s == nil {
 		return nil, nil
 	}
-	return &engine.RotationStatus{System: s.Connection, Failed: !check && s.Tries > 0}, nil
+	return &engine.RotationStatus{System: s.Connection, Failed: !isWatch && s.Tries > 0}, nil
 }

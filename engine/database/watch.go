@@ -10,12 +10,12 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// unfenced reports whether a timed-out password change can apply after a later one. In PostgreSQL and MySQL it cannot,
+// mayApplyLate reports whether a timed-out password change can apply after a later one. In PostgreSQL and MySQL it cannot,
 // because the retry waits for its lock. Fencing in Redis depends on optional permissions.
-func unfenced(c *connection) bool { return c.External != nil || isRedis(c) }
+func mayApplyLate(c *connection) bool { return c.External != nil || isRedis(c) }
 
-// runCheck repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
-func (b *backend) runCheck(ctx context.Context, committer engine.Committer, id string) error {
+// repairPassword repairs the password of the rotation id if a delayed change has overwritten it. The rotation's lock is held.
+func (b *backend) repairPassword(ctx context.Context, committer engine.Committer, id string) error {
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.checkRoot(ctx, committer, name)
 	}
@@ -100,7 +100,7 @@ func (b *backend) checkStatic(ctx context.Context, committer engine.Committer, n
 // watchRoot starts watching the passwords of a root rotation that took several attempts.
 func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
 	wasRetried := !last.Manual || last.Queued != 0
-	if unfenced(c) && wasRetried {
+	if mayApplyLate(c) && wasRetried {
 		c.Watch.Extend(c.Root.Earlier...)
 		c.Watch.Extend(c.Root.Pending)
 		c.Watch.Schedule(req.Work, rootWork+c.name)
@@ -118,7 +118,7 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer, nam
 		return nil
 	}
 
-	working, login := b.findRoot(ctx, c)
+	working, login := b.findWorkingRootPassword(ctx, c)
 	if working != "" {
 		b.logger.Warn("a delayed change has overwritten a connection's password; rotating it again", "connection", name)
 	}
@@ -149,8 +149,9 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer, nam
 	})
 }
 
-// findRoot returns the result of a login with the connection's password, and the delayed password that works instead, if any.
-func (b *backend) findRoot(ctx context.Context, c *connection) (working string, _ rotation.Login) {
+// findWorkingRootPassword returns the result of a login with the connection's password,
+// and the delayed password that works instead, if any.
+func (b *backend) findWorkingRootPassword(ctx context.Context, c *connection) (working string, _ rotation.Login) {
 	others := c.Watch.Others(c.Password)
 	k := b.kindOf(c)
 	if len(others) == 0 || k.open == nil {

@@ -29,11 +29,11 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	generates := false
+	createsAccounts := false
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
 		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the write below rejects a malformed list
-		generates = generates || old.ServiceAccount == ""
+		createsAccounts = createsAccounts || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
 			into.Note("roles/"+name,
@@ -44,7 +44,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}); err != nil {
 		return err
 	}
-	if generates {
+	if createsAccounts {
 		into.Note("config", "grant the engine's service account the \"get\" verb "+
 			"on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
 	}

@@ -71,14 +71,14 @@ func (is *issuance) checkNamespace(ctx context.Context) error {
 		return errNamespace(namespace)
 	}
 
-	set, err := is.cluster.NamespaceLabels(ctx, "", namespace)
+	namespaceLabels, err := is.cluster.NamespaceLabels(ctx, "", namespace)
 	if errors.Is(err, kube.ErrNotFound) {
 		return errNamespace(namespace)
 	}
 	if err != nil {
 		return is.cluster.explain(err)
 	}
-	if !selector.Matches(labels.Set(set)) {
+	if !selector.Matches(labels.Set(namespaceLabels)) {
 		return errNamespace(namespace)
 	}
 	return nil

@@ -12,20 +12,20 @@ import (
 // Readable shows the secrets of a version 2 mount in exports; see takeover.Readable.
 type Readable struct{}
 
-// shown is a secret in an export. docs/format/export.md specifies it.
-type shown struct {
-	Created     stamp           `json:"created_time"`
-	Updated     stamp           `json:"updated_time"`
-	CASRequired bool            `json:"cas_required,omitempty"`
-	MaxVersions uint32          `json:"max_versions,omitempty"`
-	DeleteAfter string          `json:"delete_version_after,omitempty"`
-	Custom      json.RawMessage `json:"custom_metadata,omitempty"`
-	Current     uint64          `json:"current_version"`
-	Versions    []shownVersion  `json:"versions,omitempty"` // the last is the current one
-	Data        json.RawMessage `json:"data,omitempty"`     // of the current version
+// exportedSecret is a secret in an export. docs/format/export.md specifies it.
+type exportedSecret struct {
+	Created     stamp             `json:"created_time"`
+	Updated     stamp             `json:"updated_time"`
+	CASRequired bool              `json:"cas_required,omitempty"`
+	MaxVersions uint32            `json:"max_versions,omitempty"`
+	DeleteAfter string            `json:"delete_version_after,omitempty"`
+	Custom      json.RawMessage   `json:"custom_metadata,omitempty"`
+	Current     uint64            `json:"current_version"`
+	Versions    []exportedVersion `json:"versions,omitempty"` // the last is the current one
+	Data        json.RawMessage   `json:"data,omitempty"`     // of the current version
 }
 
-type shownVersion struct {
+type exportedVersion struct {
 	Created   stamp `json:"created_time"`
 	Deletion  stamp `json:"deletion_time,omitzero"`
 	Destroyed bool  `json:"destroyed,omitempty"`
@@ -63,7 +63,7 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 		return nil
 	}
 
-	out := shown{
+	out := exportedSecret{
 		Created:     stamp(r.created),
 		Updated:     stamp(r.updated),
 		CASRequired: r.casRequired,
@@ -77,14 +77,14 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 	}
 	for i := range r.history.len() {
 		v := r.history.at(i)
-		out.Versions = append(out.Versions, shownVersion{stamp(v.created), stamp(v.deletion), v.destroyed})
+		out.Versions = append(out.Versions, exportedVersion{stamp(v.created), stamp(v.deletion), v.destroyed})
 	}
 
 	text, err := encodeJSON(out)
 	if err != nil {
 		return nil
 	}
-	if back, err := (Readable{}).Pack(text); err != nil || string(back) != string(value) {
+	if repacked, err := (Readable{}).Pack(text); err != nil || string(repacked) != string(value) {
 		return nil // if the round trip is lossy, export the raw value
 	}
 	return text
@@ -92,7 +92,7 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 
 // Pack implements takeover.Readable.
 func (Readable) Pack(exported json.RawMessage) ([]byte, error) {
-	var in shown
+	var in exportedSecret
 	if err := json.Unmarshal(exported, &in); err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 		return none, err
 	}
 
-	s, err := open(ctx, req)
+	live, err := open(ctx, req)
 	if err != nil {
 		return none, err
 	}
@@ -68,12 +68,12 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 		return none, err
 	}
 
-	current, hasCurrent := s.version(s.current)
-	pinned := req.Data.Int("version") > 0
-	liveVersion, inHistory := s.version(n)
+	current, hasCurrent := live.version(live.current)
+	versionRequested := req.Data.Int("version") > 0
+	liveVersion, inHistory := live.version(n)
 	isSameVersion := inHistory && liveVersion.created == oldVersion.created
-	inPlace := pinned && !from.Copy && isSameVersion
-	if inPlace && n != s.current && liveVersion.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
+	inPlace := versionRequested && !from.Copy && isSameVersion
+	if inPlace && n != live.current && liveVersion.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
 		warning := fmt.Sprintf(`Version %d is still readable in the live secret, so it was not recovered. `+
 			`To make it the current version, use "vault kv rollback".`, n)
 		return engine.Recovered{Outcome: engine.Unchanged, Version: n, Warnings: []string{warning}}, nil
@@ -81,8 +81,8 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 
 	refill := inPlace && liveVersion.destroyed
 	hasLiveValue := hasCurrent && current.readable(time.Now().UnixNano()) && !refill
-	result, err := from.Compare(hasLiveValue, json.RawMessage(s.data), json.RawMessage(data))
-	result.Version = s.current
+	result, err := from.Compare(hasLiveValue, json.RawMessage(live.data), json.RawMessage(data))
+	result.Version = live.current
 	if err != nil {
 		return result, err
 	}
@@ -91,31 +91,31 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	}
 
 	// The stock client cannot send options.cas with a recovery. Skipping the check is safe if the secret does not exist.
-	c.CASRequired = c.CASRequired && s.found
-	if err := checkAndSet(req, c, &s.record); err != nil {
+	c.CASRequired = c.CASRequired && live.found
+	if err := checkAndSet(req, c, &live.record); err != nil {
 		return none, err
 	}
 
 	switch {
 	case refill:
-		return s.restoreDestroyedVersion(ctx, req, n, data)
-	case !s.found && !pinned && !from.Copy: // a copy gets no history: reading the source does not show deleted versions
-		return s.restoreHistory(ctx, req, &old)
+		return live.restoreDestroyedVersion(ctx, req, n, data)
+	case !live.found && !versionRequested && !from.Copy: // a copy gets no history: reading the source does not show deleted versions
+		return live.restoreHistory(ctx, req, &old)
 	case hasCurrent:
 		result.Outcome = engine.Updated
 	}
 
 	canUndelete := hasCurrent && !current.destroyed && !current.readable(time.Now().UnixNano())
-	if canUndelete && !pinned && !from.Copy && current.created > oldVersion.created {
+	if canUndelete && !versionRequested && !from.Copy && current.created > oldVersion.created {
 		result.Warnings = append(result.Warnings, fmt.Sprintf(`The deleted version %d is newer than the snapshot's value. `+
-			`To use it instead, run "vault kv undelete" and "vault kv rollback".`, s.current))
+			`To use it instead, run "vault kv undelete" and "vault kv rollback".`, live.current))
 	}
 
 	// The next ordinary write removes the versions beyond max_versions.
-	v := s.addKeeping(c, data, min(uint64(s.history.len())+1, mostVersions))
-	tell(req, "data-write", req.Path, &s)
-	result.Version = s.current
-	return result, s.recordAuthor(ctx, req, "recover", v.created, createdBy)
+	v := live.addKeeping(c, data, min(uint64(live.history.len())+1, mostVersions))
+	tell(req, "data-write", req.Path, &live)
+	result.Version = live.current
+	return result, live.recordAuthor(ctx, req, "recover", v.created, createdBy)
 }
 
 // recoverableVersion returns the version that req asks for, and its data. s is a secret in a snapshot.

@@ -40,7 +40,7 @@ func Factory(env engine.Env) (engine.Engine, error) { return &backend{logger: en
 // Routes implements engine.Engine.
 func (b *backend) Routes() []engine.Route {
 	name := engine.Field{Name: "name", Type: engine.Name, Help: "Name of the static role. It may contain slashes."}
-	done := engine.Answers{engine.Update: engine.Nothing{}}
+	noContent := engine.Answers{engine.Update: engine.Nothing{}}
 
 	return append([]engine.Route{
 		{
@@ -61,7 +61,7 @@ func (b *backend) Routes() []engine.Route {
 		{
 			Path:     "rotate-root",
 			Help:     "Rotate the password of binddn. The new password cannot be read.",
-			Answers:  done,
+			Answers:  noContent,
 			External: true,
 			Write:    b.rotateRoot,
 		},
@@ -109,7 +109,7 @@ func (b *backend) Routes() []engine.Route {
 			Path:     "rotate-role/{name...}",
 			Help:     "Rotate the password of a static role now.",
 			Fields:   []engine.Field{name},
-			Answers:  done,
+			Answers:  noContent,
 			External: true,
 			Write:    b.rotateRole,
 		},
@@ -142,14 +142,14 @@ func unsupportedRoutes() []engine.Route {
 
 // Work runs a rotation that is due or was interrupted, or checks its password. Implements engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
-	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
+	id, isWatch := strings.CutPrefix(id, rotation.WatchPrefix)
 	release, err := b.locks.Take(ctx, id)
 	if err != nil {
 		return err
 	}
 	defer release()
 
-	if check {
+	if isWatch {
 		return b.repairPassword(ctx, committer, id)
 	}
 	if name, ok := strings.CutPrefix(id, rolePrefix); ok {

@@ -286,11 +286,11 @@ func (r *role) update(req *engine.Request, d engine.Data) error {
 
 // createWithoutRotation stores a new role. As in Vault, its entry need not exist yet, and the directory may be unreachable.
 func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Committer, r *role, c *config) (*engine.Response, error) {
-	attempt, cancel := context.WithTimeout(ctx, attemptTimeout/4)
+	lookupCtx, cancel := context.WithTimeout(ctx, attemptTimeout/4)
 	defer cancel()
 
 	var entry *ldap.Entry
-	s, lookupErr := b.open(attempt, committer, byRequest)
+	s, lookupErr := b.open(lookupCtx, committer, byRequest)
 	if lookupErr == nil {
 		defer s.Close()
 		entry, lookupErr = s.managedEntry(r)

@@ -73,7 +73,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 // changeRoot starts or continues the rotation. The lock rootWork is held.
 // If it returns an Upstream or Invalid error, a password that is still pending has a retry in the queue.
 func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by trigger) error {
-	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
+	attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 
 	before, err := currentConfig(ctx, committer)
@@ -85,7 +85,7 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 		resumed: before.Root.Pending != "",
 	}
 
-	s, unlock, err := b.openLocked(limited, committer, by)
+	s, unlock, err := b.openLocked(attemptCtx, committer, by)
 	if err != nil {
 		return a.fail(ctx, committer, err)
 	}

@@ -54,22 +54,22 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 }
 
 type attempt struct {
-	role    *role       // as it was before; Next is 0 for a role that is being created
-	dn      string      // the DN of the role's entry
-	pending auth.Secret // the stored password to set; "" until prepare succeeds
-	resumed bool        // an earlier attempt may have set pending
-	probed  bool        // a bind with pending has failed
-	discard bool        // the directory refuses pending, and does not have it
+	role        *role       // as it was before; Next is 0 for a role that is being created
+	dn          string      // the DN of the role's entry
+	pending     auth.Secret // the stored password to set; "" until prepare succeeds
+	resumed     bool        // an earlier attempt may have set pending
+	probeFailed bool        // a bind with pending has failed
+	discard     bool        // the directory refuses pending, and does not have it
 }
 
 // rotate changes the password of a role, whose lock is held. A new role is stored together with its first password.
 // If it returns an Upstream or Invalid error, a retry is queued, or the new role was not created.
 func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *role, by trigger) error {
-	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
+	attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 
 	a := &attempt{role: r}
-	s, err := b.open(limited, committer, by)
+	s, err := b.open(attemptCtx, committer, by)
 	if err != nil {
 		return a.fail(ctx, committer, by, err)
 	}
@@ -119,7 +119,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	}
 
 	var r *role
-	var resumed, probed bool
+	var resumed, probeFailed bool
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
 		r, err = loadRole(ctx, req, a.role.name)
 		if err != nil {
@@ -140,7 +140,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 		}
 
 		resumed = r.Pending != ""
-		probed = r.Probed
+		probeFailed = r.Probed
 		r.Probed = false
 		if resumed {
 			r.Watch.Extend()
@@ -159,7 +159,7 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	a.dn = entry.DN
 	a.pending = r.Pending
 	a.resumed = resumed
-	a.probed = probed
+	a.probeFailed = probeFailed
 	return nil
 }
 
@@ -180,7 +180,7 @@ func (a *attempt) set(s *session) error {
 
 	// Password quality, history and minimum age are refused with these codes.
 	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultInvalidAttributeSyntax)
-	mayProbe := byPolicy || !a.probed
+	mayProbe := byPolicy || !a.probeFailed
 	if a.resumed && mayProbe {
 		valid, err := s.tryBind(a.dn, a.pending)
 		if err != nil {
@@ -189,7 +189,7 @@ func (a *attempt) set(s *session) error {
 		if valid {
 			return nil
 		}
-		a.probed = true
+		a.probeFailed = true
 	}
 
 	a.discard = !a.resumed || byPolicy
@@ -202,10 +202,10 @@ func (a *attempt) set(s *session) error {
 // every write. It tries the current password first, so that no bind fails while clients have a valid one.
 func (a *attempt) probeAfterError(s *session, cause error) (applied bool) {
 	if _, responded := ldapconn.ResultCode(cause); !responded || !a.resumed {
-		a.probed = false // the next attempt may bind again
+		a.probeFailed = false // the next attempt may bind again
 		return false
 	}
-	if a.probed {
+	if a.probeFailed {
 		return false
 	}
 
@@ -214,7 +214,7 @@ func (a *attempt) probeAfterError(s *session, cause error) (applied bool) {
 	}
 
 	login := s.login(a.dn, a.pending)
-	a.probed = login == rotation.Refused
+	a.probeFailed = login == rotation.Refused
 	return login == rotation.Accepted
 }
 
@@ -267,7 +267,7 @@ func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer,
 				r.erase(req)
 				return nil
 			}
-			r.Probed = a.probed
+			r.Probed = a.probeFailed
 			if a.discard {
 				r.Pending = ""
 				r.Probed = false

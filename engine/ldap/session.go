@@ -105,33 +105,33 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	}
 	s.config = c
 
-	ok, err := s.tryBind(c.bindName(), c.Root.Pending)
-	s.usedPending = ok
+	accepted, err := s.tryBind(c.bindName(), c.Root.Pending)
+	s.usedPending = accepted
 	if err != nil {
 		return err
 	}
-	if !ok {
-		ok, err = s.tryBind(c.bindName(), c.BindPass)
+	if !accepted {
+		accepted, err = s.tryBind(c.bindName(), c.BindPass)
 		if err != nil {
 			return err
 		}
 	}
-	if ok && c.Rejected == 0 {
+	if accepted && c.Rejected == 0 {
 		return nil // there is no earlier rejection to clear
 	}
-	return recordBindResult(ctx, committer, c, ok)
+	return recordBindResult(ctx, committer, c, accepted)
 }
 
 // recordBindResult stores whether the directory accepted the credentials of c. It returns an error if it did not.
-func recordBindResult(ctx context.Context, committer engine.Committer, c *config, ok bool) error {
+func recordBindResult(ctx context.Context, committer engine.Committer, c *config, accepted bool) error {
 	err := editConfig(ctx, committer, func(_ *engine.Request, stored *config) {
-		if ok {
+		if accepted {
 			stored.Rejected = 0
 		} else if stored.sameCredentials(c) && stored.Server == c.Server {
 			stored.Rejected = time.Now().Unix()
 		}
 	})
-	if !ok {
+	if !accepted {
 		return &engine.Error{Kind: engine.Upstream, Err: err,
 			Text: "the directory rejected binddn and bindpass: " +
 				"check that the account is not locked, and write its correct password to the config"}

@@ -92,7 +92,7 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 		return nil
 	}
 
-	working, login := findRoot(ctx, c)
+	working, login := findWorkingRootPassword(ctx, c)
 	if working != "" {
 		b.logger.Warn("a delayed change has overwritten the password of binddn; using that password")
 	}
@@ -110,8 +110,8 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 	})
 }
 
-// findRoot returns the result of a bind with bindpass, and the delayed password that works instead, if any.
-func findRoot(ctx context.Context, c *config) (working auth.Secret, _ rotation.Login) {
+// findWorkingRootPassword returns the result of a bind with bindpass, and the delayed password that works instead, if any.
+func findWorkingRootPassword(ctx context.Context, c *config) (working auth.Secret, _ rotation.Login) {
 	others := c.Watch.Others(string(c.BindPass))
 	if len(others) == 0 {
 		return "", rotation.Accepted

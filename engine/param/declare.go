@@ -15,7 +15,7 @@ import (
 
 // declaration holds the parsed tags of a struct.
 type declaration struct {
-	of         reflect.Type
+	structType reflect.Type
 	parameters []*parameter
 }
 
@@ -43,7 +43,7 @@ func parseDeclaration(t reflect.Type) (*declaration, error) {
 		return nil, fmt.Errorf("param: %v is not a struct", t)
 	}
 
-	d := &declaration{of: t}
+	d := &declaration{structType: t}
 	if err := d.read(t, nil); err != nil {
 		return nil, err
 	}
@@ -76,8 +76,8 @@ func (d *declaration) read(t reflect.Type, index []int) error {
 			continue
 		}
 
-		at := append(slices.Clone(index), i)
-		if err := d.readField(f, at, oldNames); err != nil {
+		fieldIndex := append(slices.Clone(index), i)
+		if err := d.readField(f, fieldIndex, oldNames); err != nil {
 			if index == nil { // t is the outermost struct
 				return fmt.Errorf("param: %v.%s: %w", t, f.Name, err)
 			}
@@ -88,25 +88,25 @@ func (d *declaration) read(t reflect.Type, index []int) error {
 }
 
 // readField adds the parameter that f declares, or those of its nested struct.
-func (d *declaration) readField(f reflect.StructField, at, oldNames []int) error {
+func (d *declaration) readField(f reflect.StructField, fieldIndex, oldNames []int) error {
 	if f.Type.Kind() == reflect.Struct && !isValue(f.Type) {
-		return d.readInner(f, at)
+		return d.readInner(f, fieldIndex)
 	}
 
 	p, err := newParameter(f)
 	if err != nil {
 		return err
 	}
-	p.index = at
+	p.index = fieldIndex
 	p.oldNames = oldNames
 	d.parameters = append(d.parameters, p)
 	return nil
 }
 
 // readInner adds the parameters of a nested struct. Its "old" tag limits which former names are accepted.
-func (d *declaration) readInner(f reflect.StructField, at []int) error {
+func (d *declaration) readInner(f reflect.StructField, fieldIndex []int) error {
 	before := len(d.parameters)
-	if err := d.read(f.Type, at); err != nil {
+	if err := d.read(f.Type, fieldIndex); err != nil {
 		return err
 	}
 	added := d.parameters[before:]
@@ -136,11 +136,11 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 func isValue(t reflect.Type) bool { return reflect.PointerTo(t).Implements(reflect.TypeFor[Value]()) }
 
 func newParameter(f reflect.StructField) (*parameter, error) {
-	stored, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	jsonName, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 	options := strings.Split(f.Tag.Get("param"), ",")
 	name := options[0]
 	if name == "" {
-		name = strings.TrimPrefix(stored, "-") // json:"-" gives no name
+		name = strings.TrimPrefix(jsonName, "-") // json:"-" gives no name
 	}
 	if name == "" {
 		return nil, fmt.Errorf("it has no name: add a json or param tag")
@@ -163,8 +163,8 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 		p.Enum = strings.Split(enum, ",")
 	}
 
-	text, has := f.Tag.Lookup("default")
-	if !has {
+	text, hasDefault := f.Tag.Lookup("default")
+	if !hasDefault {
 		return p, nil
 	}
 
@@ -251,21 +251,21 @@ func (d *declaration) responseType() reflect.Type {
 			continue
 		}
 
-		kind := d.of.FieldByIndex(p.index).Type
-		if isValue(kind) {
-			zero := reflect.New(kind).Interface().(Value)
-			kind = reflect.TypeOf(zero.Shown())
-		} else if kind == reflect.TypeFor[time.Duration]() {
-			kind = reflect.TypeFor[int64]()
+		shownType := d.structType.FieldByIndex(p.index).Type
+		if isValue(shownType) {
+			zero := reflect.New(shownType).Interface().(Value)
+			shownType = reflect.TypeOf(zero.Shown())
+		} else if shownType == reflect.TypeFor[time.Duration]() {
+			shownType = reflect.TypeFor[int64]()
 		}
 		name := p.Name
 		if p.hasOption("omitempty") {
 			name += ",omitempty"
 		}
 
-		add(name, kind, fmt.Sprintf("help:%q enum:%q api:%q", p.tag.Get("answer"), p.tag.Get("enum"), p.tag.Get("api")))
+		add(name, shownType, fmt.Sprintf("help:%q enum:%q api:%q", p.tag.Get("answer"), p.tag.Get("enum"), p.tag.Get("api")))
 		if p.tracksOldName() {
-			add(p.old+",omitempty", kind, "")
+			add(p.old+",omitempty", shownType, "")
 		}
 	}
 	return reflect.StructOf(fields)

@@ -46,8 +46,8 @@ func givenValue(d engine.Data, t engine.Type, name string) any {
 }
 
 func asValue(v reflect.Value) (Value, bool) {
-	o, is := v.Addr().Interface().(Value)
-	return o, is
+	custom, isCustom := v.Addr().Interface().(Value)
+	return custom, isCustom
 }
 
 // setField sets the field to value. It never writes through the old pointer, slice or map, which may be shared.
@@ -57,8 +57,8 @@ func (p *parameter) setField(to reflect.Value, value any) error {
 		to = to.Elem()
 	}
 
-	if o, is := asValue(to); is {
-		err := o.Take(value)
+	if custom, isCustom := asValue(to); isCustom {
+		err := custom.Take(value)
 		if err == nil {
 			return nil
 		}
@@ -91,8 +91,8 @@ func (p *parameter) formatField(v reflect.Value) any {
 		v = v.Elem()
 	}
 
-	if o, is := asValue(v); is {
-		return o.Shown()
+	if custom, isCustom := asValue(v); isCustom {
+		return custom.Shown()
 	}
 	switch value := v.Interface().(type) {
 	case time.Duration:

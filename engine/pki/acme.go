@@ -142,7 +142,7 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 		h.finalize, idField("order_id"))
 	addSignedRoute("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, idField("order_id"))
 	addSignedRoute("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.",
-		showAuthorization, idField("auth_id"))
+		handleAuthorization, idField("auth_id"))
 	addSignedRoute("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.",
 		h.handleChallenge, idField("auth_id"), idField("challenge_type"))
 	addSignedRoute("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)

@@ -139,8 +139,8 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		return nil, err
 	}
 
-	index := accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path
-	e, err := v.Storage.Get(ctx, index)
+	indexKey := accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path
+	e, err := v.Storage.Get(ctx, indexKey)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 			"an external account binding is required: ask the server's operator to generate a key at %s/new-eab", v.directory.path)
 	}
 
-	v.Storage.Put(index, []byte(a.id))
+	v.Storage.Put(indexKey, []byte(a.id))
 	v.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
 	return a.response(v, http.StatusCreated), storage.PutJSON(v.Storage, a.storageKey(), a)
 }
@@ -251,8 +251,8 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 			"and its payload must contain the account's URL and the account's old key")
 	}
 
-	index := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
-	e, err := v.Storage.Get(ctx, index)
+	indexKey := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
+	e, err := v.Storage.Get(ctx, indexKey)
 	if err != nil {
 		return nil, err
 	}
@@ -267,7 +267,7 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		return nil, err
 	}
 	v.Storage.Delete(accountKeyPrefix + v.key.thumbprint + "/" + v.directory.path)
-	v.Storage.Put(index, []byte(v.account.id))
+	v.Storage.Put(indexKey, []byte(v.account.id))
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 

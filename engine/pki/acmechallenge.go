@@ -41,23 +41,23 @@ type challengeResponse struct {
 	Problem   *problem `json:"error,omitempty"`
 }
 
-func (p *authorization) challengeTypes() []string {
+func (authz *authorization) challengeTypes() []string {
 	switch {
-	case p.Type == "ip":
+	case authz.Type == "ip":
 		return []string{challengeHTTP}
-	case p.Wildcard:
+	case authz.Wildcard:
 		return []string{challengeDNS}
 	}
 	return []string{challengeHTTP, challengeDNS, challengeTLS}
 }
 
 // describeChallenge returns a challenge as the client sees it. id is the authorization's ID.
-func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
-	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: p.Token, Status: pending}
-	if p.ChallengeType == challengeType {
-		c.Status, c.Problem = p.Status, p.Problem
-		if p.ValidatedAt != 0 {
-			c.Validated = time.Unix(p.ValidatedAt, 0).UTC().Format(time.RFC3339)
+func (authz *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
+	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: authz.Token, Status: pending}
+	if authz.ChallengeType == challengeType {
+		c.Status, c.Problem = authz.Status, authz.Problem
+		if authz.ValidatedAt != 0 {
+			c.Validated = time.Unix(authz.ValidatedAt, 0).UTC().Format(time.RFC3339)
 		}
 	}
 	return c
@@ -78,8 +78,8 @@ func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *autho
 	return o, o.Authorizations[n], nil
 }
 
-func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
-	o, p, err := v.loadAuthorization(ctx)
+func handleAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
+	o, authz, err := v.loadAuthorization(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -93,23 +93,23 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	if in.Status != "" && in.Status != deactivated {
 		return nil, problemf(malformed, "the only status that a client can set on an authorization is \"deactivated\"")
 	}
-	changed := in.Status == deactivated && p.Status != deactivated
+	changed := in.Status == deactivated && authz.Status != deactivated
 	if changed {
-		p.Status = deactivated
+		authz.Status = deactivated
 	}
 
 	out := authorizationResponse{
-		Identifier: identifier{p.Type, p.Value},
-		Status:     p.Status,
+		Identifier: identifier{authz.Type, authz.Value},
+		Status:     authz.Status,
 		Expires:    time.Unix(o.Expires, 0).UTC().Format(time.RFC3339),
-		Wildcard:   p.Wildcard,
+		Wildcard:   authz.Wildcard,
 	}
-	if p.Status == processing { // in ACME, a challenge has this status, but an authorization does not
+	if authz.Status == processing { // in ACME, a challenge has this status, but an authorization does not
 		out.Status = pending
 	}
-	for _, challengeType := range p.challengeTypes() {
-		if p.ChallengeType == "" || p.ChallengeType == challengeType {
-			out.Challenges = append(out.Challenges, p.describeChallenge(v, v.Data.String("auth_id"), challengeType))
+	for _, challengeType := range authz.challengeTypes() {
+		if authz.ChallengeType == "" || authz.ChallengeType == challengeType {
+			out.Challenges = append(out.Challenges, authz.describeChallenge(v, v.Data.String("auth_id"), challengeType))
 		}
 	}
 
@@ -121,24 +121,24 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 
 // handleChallenge returns a challenge. A request with a payload also queues the validation of a pending challenge.
 func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
-	o, p, err := v.loadAuthorization(ctx)
+	o, authz, err := v.loadAuthorization(ctx)
 	if err != nil {
 		return nil, err
 	}
 	id := v.Data.String("auth_id")
 	challengeType := v.Data.String("challenge_type")
-	if !slices.Contains(p.challengeTypes(), challengeType) {
+	if !slices.Contains(authz.challengeTypes(), challengeType) {
 		return nil, orderNotFound()
 	}
 
-	startValidation := len(v.payload) > 0 && p.Status == pending && o.state() == pending
+	startValidation := len(v.payload) > 0 && authz.Status == pending && o.state() == pending
 	if startValidation {
-		p.Status = processing
-		p.ChallengeType = challengeType
+		authz.Status = processing
+		authz.ChallengeType = challengeType
 		v.Work.Add(time.Now().Unix(), o.account+"/"+id)
 	}
 
-	resp := jsonResponse(http.StatusOK, p.describeChallenge(v, id, challengeType))
+	resp := jsonResponse(http.StatusOK, authz.describeChallenge(v, id, challengeType))
 	resp.Raw.Header.Add("Link", "<"+v.url("authorization/"+id)+`>;rel="up"`)
 	if !startValidation {
 		return resp, nil

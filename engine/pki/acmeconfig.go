@@ -284,14 +284,14 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 		}
 	}
 
-	name, ok := strings.CutPrefix(a.Policy, policyRole)
+	name, namesRole := strings.CutPrefix(a.Policy, policyRole)
 	switch {
 	case a.Policy == policyVerbatim || a.Policy == policyForbid:
 		return nil
 	case a.Policy == "sign-verbatim-unsafe":
 		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, " +
 			"because it puts unvalidated names into certificates: use sign-verbatim")
-	case !ok:
+	case !namesRole:
 		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME",
 			a.Policy, policyVerbatim, policyForbid, policyRole)
 	}

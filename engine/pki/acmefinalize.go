@@ -26,15 +26,15 @@ type certOwner struct {
 // names returns the certificate's names: the order's DNS names and IP addresses, and no other subject information.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
-	for _, p := range o.Authorizations {
-		if p.Type == "ip" {
-			ip := net.ParseIP(p.Value)
+	for _, authz := range o.Authorizations {
+		if authz.Type == "ip" {
+			ip := net.ParseIP(authz.Value)
 			if v4 := ip.To4(); v4 != nil {
 				ip = v4
 			}
 			n.ips = append(n.ips, ip)
 		} else {
-			n.dns = append(n.dns, p.name())
+			n.dns = append(n.dns, authz.name())
 		}
 	}
 	return n
@@ -51,8 +51,8 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 	}
 
 	var want, got []string
-	for _, p := range o.Authorizations {
-		want = append(want, p.name())
+	for _, authz := range o.Authorizations {
+		want = append(want, authz.name())
 	}
 	for _, name := range requested.dns {
 		got = append(got, strings.ToLower(name))
@@ -158,42 +158,42 @@ func (h *acme) issue(
 		return nil, nil, err
 	}
 
-	t, err := r.template()
+	tmpl, err := r.template()
 	if err != nil {
 		return nil, nil, err
 	}
-	a := v.config.acme()
-	if !a.RoleUsages {
-		t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-		t.UnknownExtKeyUsage = nil
+	settings := v.config.acme()
+	if !settings.RoleUsages {
+		tmpl.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+		tmpl.UnknownExtKeyUsage = nil
 	}
-	if err := n.put(t); err != nil {
+	if err := n.put(tmpl); err != nil {
 		return nil, nil, err
 	}
 
-	l, err := r.lifetime(v.Request)
+	validity, err := r.lifetime(v.Request)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	// ACME's max_ttl caps the role's default and maximum lifetimes.
-	limit := orDefault(a.MaxTTL, acmeTTL)
-	l.usual = min(l.usual, limit)
-	l.anyUntil = false
-	l.most = min(l.most, limit)
-	if l.most == 0 {
-		l.most = limit
+	limit := orDefault(settings.MaxTTL, acmeTTL)
+	validity.usual = min(validity.usual, limit)
+	validity.anyUntil = false
+	validity.most = min(validity.most, limit)
+	if validity.most == 0 {
+		validity.most = limit
 	}
 
 	behavior := s.Outlive
 	if behavior == outliveErr {
 		behavior = outliveTruncate // truncate instead of failing, because an ACME client cannot request a shorter lifetime
 	}
-	if _, err := l.within(t, s.cert, behavior); err != nil {
+	if _, err := validity.within(tmpl, s.cert, behavior); err != nil {
 		return nil, nil, err
 	}
 
-	cert, err := s.sign(t, csr.PublicKey, signature{r.SignatureBits, r.PSS})
+	cert, err := s.sign(tmpl, csr.PublicKey, signature{r.SignatureBits, r.PSS})
 	return cert, s, err
 }
 

@@ -119,8 +119,8 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 		if o.Serial != "" {
 			entry.CertExpires = entry.Expires
 		}
-		for _, p := range o.Authorizations {
-			entry.Identifiers = append(entry.Identifiers, p.name())
+		for _, authz := range o.Authorizations {
+			entry.Identifiers = append(entry.Identifiers, authz.name())
 		}
 		info.Orders = append(info.Orders, entry)
 	}

@@ -80,8 +80,8 @@ func (o *acmeOrder) state() string {
 	}
 
 	state := ready
-	for _, p := range o.Authorizations {
-		switch p.Status {
+	for _, authz := range o.Authorizations {
+		switch authz.Status {
 		case valid:
 		case pending, processing:
 			state = pending
@@ -96,14 +96,14 @@ func (o *acmeOrder) state() string {
 	return state
 }
 
-func (p *authorization) name() string {
-	if p.Wildcard {
-		return "*." + p.Value
+func (authz *authorization) name() string {
+	if authz.Wildcard {
+		return "*." + authz.Value
 	}
-	return p.Value
+	return authz.Value
 }
 
-func (p *authorization) identifier() identifier { return identifier{p.Type, p.name()} }
+func (authz *authorization) identifier() identifier { return identifier{authz.Type, authz.name()} }
 
 func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 	out := orderResponse{
@@ -114,11 +114,11 @@ func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 		Profile:  o.Profile,
 	}
 
-	for n, p := range o.Authorizations {
-		out.Identifiers = append(out.Identifiers, p.identifier())
+	for n, authz := range o.Authorizations {
+		out.Identifiers = append(out.Identifiers, authz.identifier())
 		out.Authorizations = append(out.Authorizations, v.url("authorization/"+o.id+"."+strconv.Itoa(n)))
-		if p.Problem != nil {
-			out.Problem = p.Problem
+		if authz.Problem != nil {
+			out.Problem = authz.Problem
 		}
 	}
 	if o.Status == valid {
@@ -129,17 +129,17 @@ func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 
 // parse validates and normalizes the identifier, and returns a pending authorization for the normalized value.
 func (i identifier) parse() (*authorization, error) {
-	p := &authorization{Type: i.Type, Value: strings.ToLower(i.Value), Status: pending}
+	authz := &authorization{Type: i.Type, Value: strings.ToLower(i.Value), Status: pending}
 	switch i.Type {
 	case "ip":
 		ip := net.ParseIP(i.Value)
 		if ip == nil {
 			return nil, problemf(malformed, "%q is not an IP address", i.Value)
 		}
-		p.Value = ip.String()
+		authz.Value = ip.String()
 	case "dns":
-		p.Value, p.Wildcard = strings.CutPrefix(p.Value, "*.")
-		if !isHost(p.Value) || strings.HasSuffix(p.Value, ".") || net.ParseIP(p.Value) != nil {
+		authz.Value, authz.Wildcard = strings.CutPrefix(authz.Value, "*.")
+		if !isHost(authz.Value) || strings.HasSuffix(authz.Value, ".") || net.ParseIP(authz.Value) != nil {
 			return nil, problemf(rejectedIdentifier,
 				"%q is not a valid DNS host name; internationalized names must be in Punycode", i.Value)
 		}
@@ -149,8 +149,8 @@ func (i identifier) parse() (*authorization, error) {
 
 	token := make([]byte, 32)
 	rand.Read(token) // crypto/rand never fails
-	p.Token = base64.RawURLEncoding.EncodeToString(token)
-	return p, nil
+	authz.Token = base64.RawURLEncoding.EncodeToString(token)
+	return authz, nil
 }
 
 func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
@@ -180,13 +180,13 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		id:       uuid.NewString(),
 	}
 	for _, i := range in.Identifiers {
-		p, err := i.parse()
+		authz, err := i.parse()
 		if err != nil {
 			return nil, err
 		}
-		isDuplicate := func(other *authorization) bool { return other.Type == p.Type && other.name() == p.name() }
+		isDuplicate := func(other *authorization) bool { return other.Type == authz.Type && other.name() == authz.name() }
 		if !slices.ContainsFunc(o.Authorizations, isDuplicate) {
-			o.Authorizations = append(o.Authorizations, p)
+			o.Authorizations = append(o.Authorizations, authz)
 		}
 	}
 
@@ -225,9 +225,9 @@ func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, err
 }
 
 func orderNotFound() error {
-	t := problemf(malformed, "this account has no such order, or the order has expired")
-	t.Status = http.StatusNotFound
-	return t
+	notFound := problemf(malformed, "this account has no such order, or the order has expired")
+	notFound.Status = http.StatusNotFound
+	return notFound
 }
 
 func showOrder(ctx context.Context, v *acmeRequest) (*engine.Response, error) {

@@ -42,7 +42,7 @@ type problem struct {
 	Algorithms []string `json:"algorithms,omitempty"`
 }
 
-func (t *problem) Error() string { return t.Detail }
+func (p *problem) Error() string { return p.Detail }
 
 func problemf(problemType, format string, args ...any) *problem {
 	status := http.StatusBadRequest
@@ -67,13 +67,13 @@ func asProblem(problemType string, err error) error {
 
 // problemResponse converts an ACME problem to a response, and returns other errors unchanged.
 func problemResponse(err error) (*engine.Response, error) {
-	t, ok := errors.AsType[*problem](err)
+	p, ok := errors.AsType[*problem](err)
 	if !ok {
 		return nil, err
 	}
 
-	body, _ := json.Marshal(t) // this type always encodes
+	body, _ := json.Marshal(p) // this type always encodes
 	return &engine.Response{
-		Raw: &engine.Raw{Status: t.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body},
+		Raw: &engine.Raw{Status: p.Status, ContentType: "application/problem+json", Header: http.Header{}, Body: body},
 	}, nil
 }

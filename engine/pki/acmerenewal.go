@@ -135,7 +135,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 	}
 
 	ids, _ := identifiersOf(cert)
-	isInCertificate := func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }
+	isInCertificate := func(authz *authorization) bool { return slices.Contains(ids, authz.identifier()) }
 	if !slices.ContainsFunc(o.Authorizations, isInCertificate) {
 		return problemf(malformed,
 			"this order cannot replace the certificate, because that certificate has none of the order's identifiers")

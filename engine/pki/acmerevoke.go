@@ -25,12 +25,12 @@ func validatedKey(account string, id identifier) string {
 
 // unindexAuthorizations deletes the index entries that point to the order.
 func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) error {
-	for _, p := range o.Authorizations {
-		if p.ValidatedAt == 0 {
+	for _, authz := range o.Authorizations {
+		if authz.ValidatedAt == 0 {
 			continue
 		}
 
-		key := validatedKey(o.account, p.identifier())
+		key := validatedKey(o.account, authz.identifier())
 		e, err := v.Get(ctx, key)
 		if err != nil {
 			return err
@@ -106,8 +106,8 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 			orders[o.id] = o
 		}
 
-		recentlyValidated := slices.ContainsFunc(o.Authorizations, func(p *authorization) bool {
-			return p.identifier() == id && p.Status == valid && time.Since(time.Unix(p.ValidatedAt, 0)) < orderTTL
+		recentlyValidated := slices.ContainsFunc(o.Authorizations, func(authz *authorization) bool {
+			return authz.identifier() == id && authz.Status == valid && time.Since(time.Unix(authz.ValidatedAt, 0)) < orderTTL
 		})
 		if !recentlyValidated {
 			return false, nil

@@ -60,11 +60,11 @@ func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, er
 
 	jws, err := jose.ParseSignedJSON(text, algorithms)
 	if _, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
-		t := problemf(badAlgorithm, "the request is signed with an unsupported algorithm")
+		p := problemf(badAlgorithm, "the request is signed with an unsupported algorithm")
 		for _, a := range algorithms {
-			t.Algorithms = append(t.Algorithms, string(a))
+			p.Algorithms = append(p.Algorithms, string(a))
 		}
-		return nil, t
+		return nil, p
 	}
 	if err != nil || len(jws.Signatures) != 1 {
 		return nil, problemf(malformed, "the request must be a JWS in flattened JSON serialization, with one signature")
@@ -119,9 +119,9 @@ func (h *acme) problemWithHeaders(v *acmeRequest, cause error) (*engine.Response
 func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) error {
 	mediaType, _, _ := strings.Cut(v.Header.Get("Content-Type"), ";")
 	if !strings.EqualFold(strings.TrimSpace(mediaType), "application/jose+json") {
-		t := problemf(malformed, "the request needs Content-Type application/jose+json")
-		t.Status = http.StatusUnsupportedMediaType
-		return t
+		p := problemf(malformed, "the request needs Content-Type application/jose+json")
+		p.Status = http.StatusUnsupportedMediaType
+		return p
 	}
 
 	protected := v.Data.String("protected")

@@ -55,7 +55,7 @@ func newValidator() validator {
 }
 
 // validate returns nil if the challenge that the client chose is fulfilled. keyAuth is the expected key authorization.
-func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
+func (v validator) validate(ctx context.Context, settings *acmeConfig, authz *authorization, keyAuth string) *problem {
 	if err := egress.Check(ctx); err != nil {
 		return problemf(serverInternal, "%v", err)
 	}
@@ -68,10 +68,10 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 		return problemf(serverInternal, "config/acme has an invalid IP range")
 	}
 
-	s := challengeHost{name: p.Value, resolver: v.resolver(settings.Resolver), filter: filter, connect: v.connect}
-	switch p.ChallengeType {
+	s := challengeHost{name: authz.Value, resolver: v.resolver(settings.Resolver), filter: filter, connect: v.connect}
+	switch authz.ChallengeType {
 	case challengeHTTP:
-		return s.validateHTTP(ctx, p.Token, keyAuth)
+		return s.validateHTTP(ctx, authz.Token, keyAuth)
 	case challengeTLS:
 		return s.validateTLS(ctx, keyAuth)
 	}

@@ -25,8 +25,8 @@ func (c *crlConfig) checkDelta() error {
 	return nil
 }
 
-// awaitDelta schedules a delta CRL after a revocation, unless one is already scheduled.
-func (s *listState) awaitDelta(req *engine.Request, c *config, authority string) error {
+// scheduleDelta schedules a delta CRL after a revocation, unless one is already scheduled.
+func (s *listState) scheduleDelta(req *engine.Request, c *config, authority string) error {
 	if !c.CRL.Delta || s.DeltaDue != 0 {
 		return nil
 	}
@@ -36,8 +36,8 @@ func (s *listState) awaitDelta(req *engine.Request, c *config, authority string)
 	return storage.PutJSON(req.Storage, crlPrefix+authority, s)
 }
 
-// expireDelta advances a CA's delta CRL when it is due.
-func expireDelta(ctx context.Context, req *engine.Request, at int64, authority string) error {
+// advanceDeltaIfDue advances a CA's delta CRL when it is due.
+func advanceDeltaIfDue(ctx context.Context, req *engine.Request, at int64, authority string) error {
 	var s listState
 	if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+authority, &s); err != nil {
 		return err

@@ -55,9 +55,9 @@ type cachedResponse struct {
 // It compares only the record's version, which is faster than reading a recently used record.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
-	a := h.cache[k]
+	entry := h.cache[k]
 	h.mu.Unlock()
-	if !time.Now().Before(a.expires) {
+	if !time.Now().Before(entry.expires) {
 		return nil, nil
 	}
 
@@ -65,14 +65,14 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 	if err != nil {
 		return nil, err
 	}
-	if version != a.revoked {
+	if version != entry.revoked {
 		return nil, nil
 	}
-	return a.der, nil
+	return entry.der, nil
 }
 
 // addToCache evicts an arbitrary entry if the cache is full.
-func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
+func (h *responder) addToCache(k ocspCacheKey, entry cachedResponse) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -85,7 +85,7 @@ func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 		}
 		delete(h.cache, old)
 	}
-	h.cache[k] = a
+	h.cache[k] = entry
 }
 
 // routes returns the OCSP routes, which need no token. For a POST, the handler receives the body in the "request" parameter.
@@ -207,12 +207,12 @@ func (h *responder) sign(
 	}
 
 	now := time.Now().Truncate(time.Second)
-	t := ocsp.Response{Status: ocsp.Good, SerialNumber: request.SerialNumber, IssuerHash: request.HashAlgorithm, ThisUpdate: now}
+	response := ocsp.Response{Status: ocsp.Good, SerialNumber: request.SerialNumber, IssuerHash: request.HashAlgorithm, ThisUpdate: now}
 	if validity > 0 {
-		t.NextUpdate = now.Add(validity)
+		response.NextUpdate = now.Add(validity)
 	}
 	if i.isRoot() { // attach the root's certificate: web servers look for the signer in their configured chain, which omits the root
-		t.Certificate = i.cert
+		response.Certificate = i.cert
 	}
 
 	var r revocation
@@ -222,10 +222,10 @@ func (h *responder) sign(
 		}
 	}
 	if r.Authority == i.authority() { // without a revocation, r.Authority is empty
-		t.Status, t.RevokedAt = ocsp.Revoked, time.Unix(r.At, 0)
+		response.Status, response.RevokedAt = ocsp.Revoked, time.Unix(r.At, 0)
 	}
 
-	return ocsp.CreateResponse(i.cert, i.cert, t, k.Signer)
+	return ocsp.CreateResponse(i.cert, i.cert, response, k.Signer)
 }
 
 // findIssuer returns the issuer that matches the request's hashes and can sign OCSP responses, or nil.

@@ -35,7 +35,7 @@ type backend struct {
 	revoking    *revoking
 	tidying     *tidying
 	responder   *responder
-	signing     *listSigning
+	signing     *crlSigning
 	lists       *revocationLists
 	acme        *acme
 	logger      hclog.Logger
@@ -61,7 +61,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 		acme:        &acme{configs: configs, issuing: issuing, nonces: newNonceSource(), validator: newValidator(), publicDisabled: publicACMEDisabled()},
 		tidying:     &tidying{configs, issuers, lists, env.Logger},
 		responder:   &responder{configs: configs, issuers: issuers, keys: keys},
-		signing:     &listSigning{issuers, lists},
+		signing:     &crlSigning{issuers, lists},
 		lists:       lists,
 		logger:      env.Logger,
 	}, nil
@@ -70,7 +70,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 // Routes serves Vault's PKI API.
 func (b *backend) Routes() []engine.Route {
 	return slices.Concat(b.configRoutes(), b.keys.routes(), b.issuers.routes(), b.issuers.importRoutes(), b.authorities.routes(),
-		b.issuing.roleRoutes(), b.issuing.routes(), b.revoking.routes(), b.lists.routes(), b.publishing.routes(), b.publishing.listRoutes(), b.responder.routes(), b.signing.routes(), b.acme.routes(), b.tidying.routes())
+		b.issuing.roleRoutes(), b.issuing.routes(), b.revoking.routes(), b.lists.routes(), b.publishing.routes(), b.publishing.crlRoutes(), b.responder.routes(), b.signing.routes(), b.acme.routes(), b.tidying.routes())
 }
 
 // Revoke implements engine.Revoker.

@@ -184,9 +184,9 @@ func (h *publishing) issuerJSON(ctx context.Context, req *engine.Request) (*engi
 func (h *publishing) readCert(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	switch name := req.Data.String("serial"); name {
 	case "crl", "unified-crl":
-		return h.listJSON(false, crlAsCertificate)(ctx, req)
+		return h.crlJSONHandler(false, crlAsCertificate)(ctx, req)
 	case "delta-crl", "unified-delta-crl":
-		return h.listJSON(true, crlAsCertificate)(ctx, req)
+		return h.crlJSONHandler(true, crlAsCertificate)(ctx, req)
 	case "ca", "ca_chain":
 		i, chain, err := h.chainOfShown(ctx, req)
 		if err != nil {
@@ -257,9 +257,9 @@ func (h *publishing) rawCert(asPEM bool) engine.Handler {
 		case "ca_chain":
 			return h.showChain(ctx, req)
 		case "crl", "unified-crl":
-			return h.showList(asPEM, false)(ctx, req)
+			return h.crlFileHandler(asPEM, false)(ctx, req)
 		case "delta-crl", "unified-delta-crl":
-			return h.showList(asPEM, true)(ctx, req)
+			return h.crlFileHandler(asPEM, true)(ctx, req)
 		}
 		cert, _, err := kept(ctx, req.Storage, serialDigits(req.Data.String("serial")))
 		if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// listRoutes returns the public CRL routes. There is only one cluster, so the unified CRLs equal the local ones.
-func (h *publishing) listRoutes() (all []engine.Route) {
+// crlRoutes returns the public CRL routes. There is only one cluster, so the unified CRLs equal the local ones.
+func (h *publishing) crlRoutes() (all []engine.Route) {
 	add := func(path, help string, fields []engine.Field, answer any, read engine.Handler) {
 		all = append(all, engine.Route{
 			Path:    path,
@@ -38,19 +38,19 @@ func (h *publishing) listRoutes() (all []engine.Route) {
 	for _, list := range lists {
 		for _, source := range []string{"", "unified-"} {
 			path := source + list.path
-			add(path, list.defaultHelp+", in DER format.", nil, der, h.showList(false, list.delta))
-			add(path+"/pem", list.defaultHelp+", in PEM format.", nil, text, h.showList(true, list.delta))
+			add(path, list.defaultHelp+", in DER format.", nil, der, h.crlFileHandler(false, list.delta))
+			add(path+"/pem", list.defaultHelp+", in PEM format.", nil, text, h.crlFileHandler(true, list.delta))
 
 			path = "issuer/{issuer_ref}/" + path
-			add(path, list.issuerHelp+".", issuer, listShown{}, h.listJSON(list.delta, crlOfIssuer))
-			add(path+"/der", list.issuerHelp+", in DER format.", issuer, der, h.showList(false, list.delta))
-			add(path+"/pem", list.issuerHelp+", in PEM format.", issuer, text, h.showList(true, list.delta))
+			add(path, list.issuerHelp+".", issuer, listShown{}, h.crlJSONHandler(list.delta, crlOfIssuer))
+			add(path+"/der", list.issuerHelp+", in DER format.", issuer, der, h.crlFileHandler(false, list.delta))
+			add(path+"/pem", list.issuerHelp+", in PEM format.", issuer, text, h.crlFileHandler(true, list.delta))
 		}
 	}
 	return all
 }
 
-func (h *publishing) showList(asPEM, delta bool) engine.Handler {
+func (h *publishing) crlFileHandler(asPEM, delta bool) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		i, err := h.shown(ctx, req)
 		if err != nil {
@@ -76,8 +76,8 @@ func crlAsCertificate(crl string) map[string]any {
 	return map[string]any{"certificate": crl, "revocation_time": 0, "revocation_time_rfc3339": ""}
 }
 
-// listJSON responds with the CRL of the issuer that req names. describe turns its PEM into the response.
-func (h *publishing) listJSON(delta bool, describe func(crl string) map[string]any) engine.Handler {
+// crlJSONHandler responds with the CRL of the issuer that req names. describe turns its PEM into the response.
+func (h *publishing) crlJSONHandler(delta bool, describe func(crl string) map[string]any) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		i, err := h.shown(ctx, req)
 		if err != nil {

@@ -163,7 +163,7 @@ func revoke(ctx context.Context, req *engine.Request, c *config, cert *x509.Cert
 	}
 	req.Storage.Put(listedKey(authority, r.From, serial, r.At), nil)
 	if c.CRL.AutoRebuild {
-		return r.At, s.awaitDelta(req, c, authority)
+		return r.At, s.scheduleDelta(req, c, authority)
 	}
 	return r.At, renew(ctx, req, c, authority, false)
 }

@@ -18,13 +18,13 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// listSigning signs CRLs whose contents the caller supplies. It stores nothing.
-type listSigning struct {
+// crlSigning signs CRLs whose contents the caller supplies. It stores nothing.
+type crlSigning struct {
 	issuers *issuerStore
 	lists   *revocationLists
 }
 
-func (h *listSigning) routes() []engine.Route {
+func (h *crlSigning) routes() []engine.Route {
 	common := []engine.Field{
 		ref("issuer_ref"),
 		{Name: "crl_number", Type: engine.Int, Required: true, Help: "CRL number."},
@@ -44,7 +44,7 @@ func (h *listSigning) routes() []engine.Route {
 			Path:    "issuer/{issuer_ref}/sign-revocation-list",
 			Help:    "Sign a CRL that lists the given certificates.",
 			Answers: answers,
-			Write:   h.signGiven,
+			Write:   h.signSuppliedCRL,
 			Fields: append(slices.Clip(common),
 				engine.Field{
 					Name: "revoked_certs",
@@ -117,7 +117,7 @@ func decodeList[T any](d engine.Data, name string) ([]T, error) {
 	return out, nil
 }
 
-func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (h *crlSigning) signSuppliedCRL(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	extensions, err := decodeList[givenExtension](req.Data, "extensions")
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 		if err != nil {
 			return nil, err
 		}
-		if err := takeReason(&e); err != nil {
+		if err := moveReasonToField(&e); err != nil {
 			return nil, err
 		}
 		t.RevokedCertificateEntries = append(t.RevokedCertificateEntries, e)
@@ -166,8 +166,8 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	return h.sign(ctx, req, t)
 }
 
-// takeReason moves the reason extension to ReasonCode, because crypto/x509 writes that extension itself.
-func takeReason(e *x509.RevocationListEntry) error {
+// moveReasonToField moves the reason extension to ReasonCode, because crypto/x509 writes that extension itself.
+func moveReasonToField(e *x509.RevocationListEntry) error {
 	for n, ext := range e.ExtraExtensions {
 		if ext.Id.String() != "2.5.29.21" {
 			continue
@@ -203,8 +203,8 @@ func parseTime(v any) (time.Time, error) {
 	return time.Time{}, engine.Invalidf("revocation_time must be of the form YYYY-MM-ddTHH:MM:SSZ, or seconds since 1970")
 }
 
-// ownCRLs parses all CRLs in texts, and checks that i signed them.
-func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error) {
+// parseOwnCRLs parses all CRLs in texts, and checks that i signed them.
+func (i *issuer) parseOwnCRLs(texts []string) (all []*x509.RevocationList, err error) {
 	signer := *i.cert
 	signer.KeyUsage |= x509.KeyUsageCRLSign // so that CheckSignatureFrom accepts a CA whose certificate lacks this usage
 
@@ -224,12 +224,12 @@ func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error)
 }
 
 // mergeCRLs merges CRLs into one. If a serial number appears twice, the earlier revocation wins.
-func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+func (h *crlSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
 	if err != nil {
 		return nil, err
 	}
-	lists, err := i.ownCRLs(req.Data.Strings("crls"))
+	lists, err := i.parseOwnCRLs(req.Data.Strings("crls"))
 	if err != nil {
 		return nil, err
 	}
@@ -240,7 +240,7 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 		for _, e := range list.RevokedCertificateEntries {
 			serial := e.SerialNumber.String()
 			e = x509.RevocationListEntry{SerialNumber: e.SerialNumber, RevocationTime: e.RevocationTime, ExtraExtensions: e.Extensions}
-			if err := takeReason(&e); err != nil {
+			if err := moveReasonToField(&e); err != nil {
 				return nil, err
 			}
 
@@ -257,7 +257,7 @@ func (h *listSigning) mergeCRLs(ctx context.Context, req *engine.Request) (*engi
 }
 
 // sign signs t with the issuer, CRL number and validity from req.
-func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.RevocationList) (*engine.Response, error) {
+func (h *crlSigning) sign(ctx context.Context, req *engine.Request, t *x509.RevocationList) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
 	if err != nil {
 		return nil, err

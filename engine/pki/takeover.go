@@ -175,7 +175,7 @@ func (all importedCAs) issuersOf(chain []string) (ids []string) {
 		if block == nil {
 			continue
 		}
-		n := slices.IndexFunc(all, func(a importedCA) bool { return slices.Equal(a.cert.Raw, block.Bytes) })
+		n := slices.IndexFunc(all, func(ca importedCA) bool { return slices.Equal(ca.cert.Raw, block.Bytes) })
 		if n >= 0 {
 			ids = append(ids, all[n].issuer)
 		}
@@ -197,7 +197,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 			return nil
 		}
 
-		public, err := fingerprint(signer.Public())
+		keyFingerprint, err := fingerprint(signer.Public())
 		if err != nil {
 			return err
 		}
@@ -206,7 +206,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 			return err
 		}
 
-		c.Keys = append(c.Keys, keyEntry{ID: id, Name: r.Text("name"), Type: kindOf(signer.Public()).name, Print: public})
+		c.Keys = append(c.Keys, keyEntry{ID: id, Name: r.Text("name"), Type: kindOf(signer.Public()).name, Print: keyFingerprint})
 		return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			req.Storage.Put(keyPrefix+id, der)
 			return nil
@@ -253,8 +253,8 @@ func (b *backend) importIssuers(ctx context.Context, from takeover.Source, into 
 		}
 	}
 
-	for n, a := range all {
-		c.Issuers[n].Imported = all.issuersOf(a.chain)
+	for n, ca := range all {
+		c.Issuers[n].Imported = all.issuersOf(ca.chain)
 	}
 	if err := c.importDefaults(from); err != nil {
 		return nil, err
@@ -277,12 +277,12 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	if err != nil {
 		return issuerEntry{}, nil, engine.Invalidf("its certificate is malformed: %v", err)
 	}
-	public, err := fingerprint(cert.PublicKey)
+	keyFingerprint, err := fingerprint(cert.PublicKey)
 	if err != nil {
 		return issuerEntry{}, nil, err
 	}
 
-	e := issuerEntry{ID: old.ID, Name: old.Name, Print: public, Chain: []string{old.ID}}
+	e := issuerEntry{ID: old.ID, Name: old.Name, Print: keyFingerprint, Chain: []string{old.ID}}
 	if k := c.key(old.Key); k != nil {
 		e.Key = k.ID
 	}
@@ -341,9 +341,9 @@ var unknownAuthority = strings.Repeat("00", authoritySize)
 
 // authorityOf returns the identifier of the CA that signed cert, or unknownAuthority.
 func (all importedCAs) authorityOf(cert *x509.Certificate) string {
-	for _, a := range all {
-		if string(a.cert.RawSubject) == string(cert.RawIssuer) && cert.CheckSignatureFrom(a.cert) == nil {
-			return a.name
+	for _, ca := range all {
+		if string(ca.cert.RawSubject) == string(cert.RawIssuer) && cert.CheckSignatureFrom(ca.cert) == nil {
+			return ca.name
 		}
 	}
 	return unknownAuthority
@@ -373,7 +373,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 		}
 	}
 
-	last, err := all.importCRLNumbers(ctx, from, into)
+	nextNumber, err := all.importCRLNumbers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -381,7 +381,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 		if err != nil {
 			return err
 		}
-		if err := all.importRevocation(ctx, from, into, key, last); err != nil {
+		if err := all.importRevocation(ctx, from, into, key, nextNumber); err != nil {
 			return err
 		}
 	}
@@ -417,7 +417,7 @@ func (all importedCAs) importRevocation(
 		v.NotAfter = cert.NotAfter.Unix()
 	}
 	if v.Authority == unknownAuthority { // fall back to the issuer that the record names
-		n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer })
+		n := slices.IndexFunc(all, func(ca importedCA) bool { return ca.issuer == old.Issuer })
 		if n >= 0 {
 			v.Authority = all[n].name
 		}
@@ -430,7 +430,7 @@ func (all importedCAs) importRevocation(
 }
 
 // importCRLNumbers starts every CA above the old server's highest CRL number, because clients reject a lower one.
-func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
+func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (nextNumber int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
 		return 0, err
@@ -445,27 +445,27 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 	}
 
 	for _, n := range old.Numbers {
-		last = max(last, n)
+		nextNumber = max(nextNumber, n)
 	}
-	last++
+	nextNumber++
 
 	if err := from.Skip("crls/"); err != nil {
 		return 0, err
 	}
 
 	var names []string
-	for _, a := range all {
-		if !slices.Contains(names, a.name) {
-			names = append(names, a.name)
+	for _, ca := range all {
+		if !slices.Contains(names, ca.name) {
+			names = append(names, ca.name)
 		}
 	}
-	return last, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
+	return nextNumber, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c := &config{}
 		if _, err := storage.GetJSON(ctx, req.Storage, configPlace, c); err != nil {
 			return err
 		}
 		for _, name := range names {
-			s := listState{Number: last, Made: time.Now().Unix()}
+			s := listState{Number: nextNumber, Made: time.Now().Unix()}
 			s.schedule(req, c, name)
 			if err := storage.PutJSON(req.Storage, crlPrefix+name, &s); err != nil {
 				return err

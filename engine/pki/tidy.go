@@ -320,7 +320,7 @@ func (b *backend) Expire(ctx context.Context, req *engine.Request, at int64, id 
 	case kind+"/" == dueCRL:
 		err = b.lists.expireList(ctx, req, at, authority)
 	case kind+"/" == dueDelta:
-		err = expireDelta(ctx, req, at, authority)
+		err = advanceDeltaIfDue(ctx, req, at, authority)
 	case kind+"/" == dueACME:
 		err = expireACME(ctx, req, at, authority)
 	case id == dueAuto:

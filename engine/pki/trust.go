@@ -11,10 +11,10 @@ import (
 )
 
 // trust caches the last chain that verified an issuer's certificate, which saves one signature check per link.
-type trust struct{ last atomic.Pointer[acceptance] }
+type trust struct{ last atomic.Pointer[verifiedChain] }
 
-// acceptance is a verified chain, and the period in which all its certificates are valid.
-type acceptance struct {
+// verifiedChain includes the period in which all its certificates are valid.
+type verifiedChain struct {
 	chain       []*x509.Certificate
 	from, until time.Time
 }
@@ -24,15 +24,15 @@ func (t *trust) covers(chain []*x509.Certificate, cert *x509.Certificate, at tim
 	if t == nil {
 		return false
 	}
-	a := t.last.Load()
-	if a == nil || !slices.Equal(a.chain, chain) {
+	verified := t.last.Load()
+	if verified == nil || !slices.Equal(verified.chain, chain) {
 		return false
 	}
 
 	if !hasOnlySafeExtensions(cert) || cert.IsCA {
 		return false
 	}
-	if at.Before(a.from) || at.After(a.until) || at.After(cert.NotAfter) {
+	if at.Before(verified.from) || at.After(verified.until) || at.After(cert.NotAfter) {
 		return false
 	}
 
@@ -51,16 +51,16 @@ func (t *trust) add(chain []*x509.Certificate) {
 		}
 	}
 
-	a := &acceptance{chain: chain, from: chain[0].NotBefore, until: chain[0].NotAfter}
+	verified := &verifiedChain{chain: chain, from: chain[0].NotBefore, until: chain[0].NotAfter}
 	for _, c := range chain[1:] {
-		if c.NotBefore.After(a.from) {
-			a.from = c.NotBefore
+		if c.NotBefore.After(verified.from) {
+			verified.from = c.NotBefore
 		}
-		if c.NotAfter.Before(a.until) {
-			a.until = c.NotAfter
+		if c.NotAfter.Before(verified.until) {
+			verified.until = c.NotAfter
 		}
 	}
-	t.last.Store(a)
+	t.last.Store(verified)
 }
 
 // hasOnlySafeExtensions reports whether c has no extension that could fail verification:

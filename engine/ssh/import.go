@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// foreignIssuer is a CA that was read from the old server's storage.
-type foreignIssuer struct {
+// oldIssuer is a CA that was read from the old server's storage.
+type oldIssuer struct {
 	id, name        string
 	private, public string
 }
@@ -58,7 +58,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	})
 }
 
-func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
+func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA oldIssuer, err error) {
 	// The legacy CA remains in storage after the migration to issuers. Always read it, so that the import report does not list it.
 	defaultCA, err = readLegacyCA(from)
 	if err != nil {
@@ -76,7 +76,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 			return defaultCA, err
 		}
 		defaultID = r.Text("default")
-		defaultCA = foreignIssuer{} // the issuers replace the legacy CA
+		defaultCA = oldIssuer{} // the issuers replace the legacy CA
 	}
 
 	err = takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
@@ -84,7 +84,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 			into.ReportLoss("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
 			return nil
 		}
-		defaultCA = foreignIssuer{id: id, name: r.Text("name"), private: r.Text("private_key"), public: r.Text("public_key")}
+		defaultCA = oldIssuer{id: id, name: r.Text("name"), private: r.Text("private_key"), public: r.Text("public_key")}
 		return nil
 	})
 	if err != nil {
@@ -99,7 +99,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 }
 
 // readLegacyCA reads the CA from the older storage layout, which has only one CA per mount.
-func readLegacyCA(from takeover.Source) (ca foreignIssuer, err error) {
+func readLegacyCA(from takeover.Source) (ca oldIssuer, err error) {
 	ca.private, err = readLegacyKey(from, "config/ca_private_key", "config/ca_bundle")
 	if err != nil {
 		return ca, err

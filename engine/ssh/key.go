@@ -109,7 +109,7 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; " +
 			"RSA keys can have at most 16,384 bits")
 	}
-	if _, signed := public.(*ssh.Certificate); signed {
+	if _, isCertificate := public.(*ssh.Certificate); isCertificate {
 		return nil, engine.Invalidf("public_key is a certificate: provide the public key instead (the .pub file, not the -cert.pub file)")
 	}
 	if len(options) > 0 || strings.TrimSpace(string(rest)) != "" {

@@ -114,11 +114,11 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
-	zero, err := loadZeroAddressRoles(ctx, req.Storage)
+	zeroAddress, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
-	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
+	if !r.allowsIP(ip) && !slices.Contains(zeroAddress.Roles, name) {
 		return nil, engine.Invalidf("IP %s does not belong to role %s: "+
 			"the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
 	}
@@ -191,7 +191,7 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 	if err != nil {
 		return nil, err
 	}
-	zero, err := loadZeroAddressRoles(ctx, req.Storage)
+	zeroAddress, err := loadZeroAddressRoles(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
@@ -210,11 +210,11 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 		if r == nil || r.Type != typeOTP {
 			continue
 		}
-		if r.allowsIP(ip) && !slices.Contains(zero.Roles, name) { // those are added below
+		if r.allowsIP(ip) && !slices.Contains(zeroAddress.Roles, name) { // those are added below
 			out.Roles = append(out.Roles, name)
 		}
 	}
 
-	out.Roles = append(out.Roles, zero.Roles...)
+	out.Roles = append(out.Roles, zeroAddress.Roles...)
 	return &engine.Response{Data: out}, nil
 }

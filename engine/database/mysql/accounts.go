@@ -117,7 +117,7 @@ func (s statement) accounts() (names []string) {
 
 // setsPasswordOf reports whether s sets the password for an account whose user is exactly user.
 func (s statement) setsPasswordOf(user string) bool {
-	if !s.password {
+	if !s.hasPassword {
 		return false
 	}
 	return slices.ContainsFunc(passwordTarget.FindAllStringSubmatch(s.text, -1), func(m []string) bool {

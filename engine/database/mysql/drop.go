@@ -44,7 +44,7 @@ type revocation struct {
 
 	cleanUpFailed bool
 	found         bool
-	visible       bool     // the connection may list accounts
+	canList       bool     // the connection may list accounts
 	unknown       []string // the server does not say whether these exist
 	foreign       []string // accounts with the user's name that may be older than the lease
 }
@@ -53,14 +53,14 @@ func newRevocation(c *session, accounts Accounts, statements []string) *revocati
 	r := &revocation{session: c, accounts: accounts, statements: statements}
 	named, indirect := namedAccounts(statements)
 	r.indirect = indirect
-	if !r.exact() {
+	if !r.leaseNamesAll() {
 		r.accounts.Names = union(accounts.Names, named, []string{AnyHost})
 	}
 	return r
 }
 
-// exact reports whether the lease names all of the user's accounts.
-func (r *revocation) exact() bool { return !r.accounts.Incomplete && !r.accounts.Inferred }
+// leaseNamesAll reports whether the lease names all of the user's accounts.
+func (r *revocation) leaseNamesAll() bool { return !r.accounts.Incomplete && !r.accounts.Inferred }
 
 // remove is one pass of Drop.
 func (r *revocation) remove(ctx context.Context) error {
@@ -69,9 +69,9 @@ func (r *revocation) remove(ctx context.Context) error {
 		return err
 	}
 
-	r.visible = l.visible
+	r.canList = l.canList
 	r.unknown = l.unknown
-	if r.exact() && r.accounts.FixedName {
+	if r.leaseNamesAll() && r.accounts.FixedName {
 		r.foreign = without(l.existing, r.accounts.Names)
 	}
 	existing := without(l.existing, r.foreign)
@@ -114,18 +114,18 @@ func (r *revocation) lockAccounts(ctx context.Context, accounts []string) (locke
 // runAndVerify runs the statements, and fails if one of the targets may still be able to log in.
 func (r *revocation) runAndVerify(ctx context.Context, statements, targets, locked []string) error {
 	// An earlier attempt may have run some of the statements. Their errors matter only if an account remains.
-	var skipped error
+	var ignoredErr error
 	err := r.run(ctx, statements, func(err error) bool {
 		if !alreadyGone(err) {
 			return false
 		}
-		skipped = err
+		ignoredErr = err
 		return true
 	})
 	if err != nil {
 		return err
 	}
-	if skipped == nil && len(locked) == len(targets) {
+	if ignoredErr == nil && len(locked) == len(targets) {
 		return nil
 	}
 
@@ -134,17 +134,17 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 		return err
 	}
 	remaining := without(l.existing, r.foreign)
-	if skipped != nil && len(remaining) > 0 {
-		return skipped
+	if ignoredErr != nil && len(remaining) > 0 {
+		return ignoredErr
 	}
 
 	// Assume that an account that cannot be checked remains, unless a statement or a procedure may have dropped it.
 	if len(r.statements) > 0 && !r.indirect {
 		remaining = slices.Concat(remaining, without(l.unknown, droppedAccounts(r.statements)))
 	}
-	if open := without(remaining, locked); len(open) > 0 {
+	if unlocked := without(remaining, locked); len(unlocked) > 0 {
 		return refusal("the database does not lock %s, and revocation_statements do not drop it: add DROP USER for that account",
-			r.describe(open...))
+			r.describe(unlocked...))
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (r *revocation) checkComplete() error {
 			"drop that account, or keep it and %s", r.describe(r.foreign...), force)
 	}
 
-	knowsAllAccounts := r.exact() || r.visible
+	knowsAllAccounts := r.leaseNamesAll() || r.canList
 	foundAccount := r.found || r.dropped
 	trustsProcedure := r.indirect && !r.cleanUpFailed
 	if knowsAllAccounts || foundAccount || trustsProcedure {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// listAccounts returns the user's accounts on all hosts. visible is false if the connection may not read mysql.user.
-func (c *session) listAccounts(ctx context.Context) (accounts []string, visible bool, err error) {
+// listAccounts returns the user's accounts on all hosts. canList is false if the connection may not read mysql.user.
+func (c *session) listAccounts(ctx context.Context) (accounts []string, canList bool, err error) {
 	rows, err := c.conn.QueryContext(ctx,
 		fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
 	if isDenied(err) {
@@ -32,18 +32,18 @@ func (c *session) listAccounts(ctx context.Context) (accounts []string, visible 
 type lookup struct {
 	existing []string
 	unknown  []string // the server does not say whether these exist
-	visible  bool     // existing includes the user's accounts on all hosts
+	canList  bool     // existing includes the user's accounts on all hosts
 }
 
 // findAccounts looks for the candidates, and for the user's other accounts if the connection may list them.
 func (c *session) findAccounts(ctx context.Context, candidates []string) (l lookup, err error) {
-	l.existing, l.visible, err = c.listAccounts(ctx)
+	l.existing, l.canList, err = c.listAccounts(ctx)
 	if err != nil {
 		return l, err
 	}
 
 	for _, name := range candidates {
-		if l.visible && strings.HasPrefix(name, "'{{name}}'@") {
+		if l.canList && strings.HasPrefix(name, "'{{name}}'@") {
 			continue // the listing covers every account with exactly this user name
 		}
 

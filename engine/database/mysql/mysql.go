@@ -88,7 +88,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		err = c.run(ctx, statements, nil)
 
 		// The statements may have collided with an account that findAccounts could not see. It must not be revoked as ours.
-		mayHaveUnlisted := s.accounts.Incomplete && !l.visible
+		mayHaveUnlisted := s.accounts.Incomplete && !l.canList
 		mayHaveUnseen := len(l.unknown) > 0 || mayHaveUnlisted
 		if mayHaveUnseen && accountExists(err, v.Name) {
 			return refusal("the database could not create the user %q, which may already exist: "+

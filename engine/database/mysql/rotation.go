@@ -39,15 +39,15 @@ func (s *Server) RemainingAccounts(ctx context.Context, user string, accounts []
 
 // chooseAccounts returns every account if all is set. Otherwise it picks the one for host %, as Vault does, or the only one.
 func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string) ([]string, error) {
-	listed, visible, err := c.listAccounts(ctx)
+	listed, canList, err := c.listAccounts(ctx)
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case !visible && all:
+	case !canList && all:
 		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s",
 			grantListing, rotationAdvice(parameter, ""))
-	case !visible:
+	case !canList:
 		listed = []string{AnyHost}
 	case len(listed) == 0:
 		return nil, refusal("the database has no user with this name")
@@ -58,7 +58,7 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 		return nil, err
 	}
 	switch {
-	case len(accounts) == 0 && visible:
+	case len(accounts) == 0 && canList:
 		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: "+
 			"create an account for an IP address",
 			c.describe(listed...))
@@ -172,7 +172,7 @@ func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user str
 		}
 
 		for _, st := range statements {
-			if !st.password {
+			if !st.hasPassword {
 				continue
 			}
 			accounts := st.accounts()
@@ -208,18 +208,18 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 			return err
 		}
 
-		listed, visible, err := c.listAccounts(ctx)
+		listed, canList, err := c.listAccounts(ctx)
 		remedy := rotationAdvice(parameter, rotated[0])
-		only := "Only the account " + c.describe(rotated...) + " is rotated"
+		summary := "Only the account " + c.describe(rotated...) + " is rotated"
 		if len(rotated) > 1 {
-			only = "Only the accounts " + c.describe(rotated...) + " are rotated"
+			summary = "Only the accounts " + c.describe(rotated...) + " are rotated"
 		}
 
 		if others := without(listed, rotated); len(others) > 0 {
-			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", only, c.describe(others...), remedy)}
-		} else if !visible && !slices.Equal(rotated, []string{AnyHost}) { // Vault rotates that one without a warning
+			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", summary, c.describe(others...), remedy)}
+		} else if !canList && !slices.Equal(rotated, []string{AnyHost}) { // Vault rotates that one without a warning
 			warnings = []string{fmt.Sprintf("%s. If the user has accounts for other hosts, they keep their passwords. "+
-				"To remove this warning, %s.", only, remedy)}
+				"To remove this warning, %s.", summary, remedy)}
 		}
 		return err
 	})

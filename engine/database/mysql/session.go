@@ -166,7 +166,7 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	number := errorNumber(err)
 	rejected := number != 0 && !isInterrupted(number)
 	// MariaDB applies a statement for several accounts to those that it can.
-	rejectedEntirely := rejected && s.simple() && !s.list
+	rejectedEntirely := rejected && s.simple() && !s.hasComma
 	if number != errSyntax && !rejectedEntirely {
 		c.changed = true
 	}

@@ -44,9 +44,9 @@ func (d dialect) escapes(quote byte) bool {
 
 // statement is one statement with its values filled in. Its text is "" if it had only comments.
 type statement struct {
-	text     string
-	list     bool // it has a comma outside quotes, so it may name several accounts
-	password bool // it contains the password
+	text        string
+	hasComma    bool // it has a comma outside quotes, so it may name several accounts
+	hasPassword bool // it contains the password
 }
 
 func (s statement) simple() bool { return simpleStart.MatchString(s.text + " ") }
@@ -72,7 +72,7 @@ func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest st
 			if n == 0 {
 				return s, "", refusal("a statement has an unclosed quote")
 			}
-			s.password = s.password || strings.Contains(text[:n], passwordPlaceholder)
+			s.hasPassword = s.hasPassword || strings.Contains(text[:n], passwordPlaceholder)
 
 			token, err = d.fillQuoted(text[:n], v)
 			if err != nil {
@@ -83,7 +83,7 @@ func (d dialect) nextStatement(text string, v dbms.Values) (s statement, rest st
 				return s, "", refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
 			}
 		case text[0] == ',':
-			s.list = true
+			s.hasComma = true
 		case text[0] == '{':
 			if name := leadingPlaceholder(text); name != "" {
 				n, token = len(name), placeholderValue(name, v)

@@ -36,7 +36,7 @@ func (s *Server) Run(ctx context.Context, _ []string, v dbms.Values) error {
 		return s.connect(ctx, clientName(v.Name), func(c *session) error { return c.setPassword(v) })
 	case !v.Expiration.IsZero():
 		return s.connect(ctx, defaultClient, func(c *session) error {
-			_, err := c.credentials(v.Name)
+			_, err := c.passwordRules(v.Name)
 			return c.ignoreDenial(err)
 		})
 	}
@@ -116,7 +116,7 @@ func (c *session) setPassword(v dbms.Values) error {
 		return err
 	}
 
-	before, err := c.credentials(v.Name)
+	oldRules, err := c.passwordRules(v.Name)
 	if err != nil {
 		return err
 	}
@@ -141,14 +141,14 @@ func (c *session) setPassword(v dbms.Values) error {
 
 	if _, err := c.save(); err != nil {
 		// Clients get the old password until a retry succeeds, so put it back. If that fails too, the retry repairs it.
-		_, _ = c.runCommand("ACL SETUSER", append([]string{v.Name, "resetpass"}, before...)...)
+		_, _ = c.runCommand("ACL SETUSER", append([]string{v.Name, "resetpass"}, oldRules...)...)
 		return err
 	}
 	return nil
 }
 
-// credentials returns the ACL rules that describe the passwords of a user. It fails if the user does not exist.
-func (c *session) credentials(name string) ([]string, error) {
+// passwordRules returns the ACL rules that describe the passwords of a user. It fails if the user does not exist.
+func (c *session) passwordRules(name string) ([]string, error) {
 	reply, err := c.runCommand("ACL GETUSER", name)
 	if err != nil {
 		return nil, err
