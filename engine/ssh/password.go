@@ -210,7 +210,7 @@ func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Resp
 		if r == nil || r.Type != typeOTP {
 			continue
 		}
-		if r.allowsIP(ip) && !slices.Contains(zeroAddress.Roles, name) { // those are added below
+		if r.allowsIP(ip) && !slices.Contains(zeroAddress.Roles, name) { // zero-address roles are added below
 			out.Roles = append(out.Roles, name)
 		}
 	}
