@@ -54,7 +54,7 @@ func (f Facts) checkAuditDevices(c *Check) {
 				failing.record(d.Path, m, Warning, d.Error)
 			case d.fails():
 				failing.record(d.Path, m, Critical, d.Error)
-			case !anyWorks && !anyFails:
+			case !anyWorks && !anyFails: // all of the node's devices are unconfirmed
 				unconfirmed.record(d.Path, m, Unknown, "")
 			}
 		}

@@ -84,6 +84,7 @@ func (f Facts) addBackupMissing(c *Check) {
 }
 
 func (f Facts) checkRestoreBlock(c *Check, best Schedule) {
+	// checkSchedule already reports a kit's schedule that is unusable.
 	isReported := slices.ContainsFunc(f.Schedules, func(s Schedule) bool { return f.isKitSchedule(s) && !s.isUsable() })
 	if best.RestoreBlock == nil || isReported {
 		return

@@ -49,7 +49,7 @@ func (c commands) replaceCertificate(m Member) string {
 
 func (c commands) hasChartCertificate(m Member) bool {
 	if m.Local == nil || m.Local.TLSIssuer == "" {
-		return c.recommended != ""
+		return c.recommended != "" // the issuer is unknown, so assume the chart's in a recommended installation
 	}
 	return m.Local.TLSIssuer == IssuedByChart
 }
@@ -66,7 +66,7 @@ func (c commands) certificateCronJob(m Member) string {
 		statefulSet = name
 	}
 
-	const maxLength = 52
+	const maxLength = 52 // Kubernetes' limit for the name of a CronJob
 	name := statefulSet + "-tls"
 	if len(name) <= maxLength {
 		return name

@@ -20,18 +20,27 @@ type commands struct{ namespace, recommended string }
 
 func (f Facts) commands() commands { return commands{f.Namespace, f.Recommended} }
 
-// choose returns one of two templates, with {ns} and {node} filled in.
+// choose returns the template for a pod or for a machine, whichever the cluster runs on, with {ns} and {node} filled in.
 func (c commands) choose(m Member, pod, machine string) string {
-	host, _, _ := net.SplitHostPort(m.Address)
-	template, node := machine, cmp.Or(quote(host), "<HOST>")
+	template := machine
 	if c.namespace != "" {
-		name, _, _ := strings.Cut(host, ".")
-		template, node = pod, quote(name)
-		if host == "" || net.ParseIP(host) != nil {
-			node = "<POD>"
-		}
+		template = pod
 	}
-	return strings.NewReplacer("{ns}", quote(c.namespace), "{node}", node).Replace(template)
+	return strings.NewReplacer("{ns}", quote(c.namespace), "{node}", c.nodeName(m)).Replace(template)
+}
+
+// nodeName returns the member's pod or host as a shell word, or a placeholder if its address does not show that.
+func (c commands) nodeName(m Member) string {
+	host, _, _ := net.SplitHostPort(m.Address)
+	if c.namespace == "" {
+		return cmp.Or(quote(host), "<HOST>")
+	}
+
+	if host == "" || net.ParseIP(host) != nil {
+		return "<POD>"
+	}
+	pod, _, _ := strings.Cut(host, ".")
+	return quote(pod)
 }
 
 func (c commands) start(m Member) string {

@@ -104,7 +104,7 @@ func (f Facts) adviseDiverged(m Member) string {
 	}
 
 	download := keepArchive + f.commands().download(m)
-	if 2*othersUp <= voters {
+	if othersHaveQuorum := 2*othersUp > voters; !othersHaveQuorum {
 		return download + "\n" + rerun +
 			"  # once you have started or added other voters, and they have caught up: until then, the quorum needs this node"
 	}

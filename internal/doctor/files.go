@@ -76,8 +76,9 @@ func (f Facts) adviseDamaged(m Member) string {
 		}
 	}
 
-	hasOnlyCopy := m.savedData() != nil || slices.ContainsFunc(f.Members, Member.hasMismatch)
-	if 2*healthy > voters && !hasOnlyCopy {
+	healthyHaveQuorum := 2*healthy > voters
+	mayHaveOnlyCopy := m.savedData() != nil || slices.ContainsFunc(f.Members, Member.hasMismatch)
+	if healthyHaveQuorum && !mayHaveOnlyCopy {
 		return wait + f.commands().replace(m, m.Local.Files.Dir)
 	}
 	return wait + "vault operator raft snapshot save backup.snap  # may fail too; before any restart, read " + damageRunbook

@@ -74,11 +74,12 @@ func (f Facts) locate(s Schedule) location {
 	found := f.locatePeers(host, s.Peers)
 	isHosted := s.Endpoint == "" || hostedProvider.MatchString(host)
 	isRedirected := found.placement == inside || slices.ContainsFunc(s.Peers, f.mayBeServiceAddress)
-	mayBeService := !strings.Contains(host, ".") || serviceNameInAnyDomain.MatchString(host)
+	hasServiceName := !strings.Contains(host, ".") || serviceNameInAnyDomain.MatchString(host)
+	mayBeService := f.Namespace != "" && hasServiceName
 	switch {
 	case isHosted && !isRedirected: // a VPC endpoint has a private address
 		return location{outside, "A storage provider hosts it."}
-	case f.Namespace == "" || !mayBeService:
+	case !mayBeService:
 		return found
 	case found.placement == outside:
 		return location{unclear, "Its name may be that of a Kubernetes Service."}
@@ -86,7 +87,7 @@ func (f Facts) locate(s Schedule) location {
 	return location{inside, "It is a Kubernetes Service or pod."}
 }
 
-// locatePeers returns the worst location of a host's addresses.
+// locatePeers returns the worst location of a host's addresses. The zero address stands for a proxy.
 func (f Facts) locatePeers(host string, peers []netip.Addr) location {
 	var all []location
 	for _, peer := range peers {

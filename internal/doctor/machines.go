@@ -38,7 +38,7 @@ func (f Facts) checkMachines(c *Check, voters int) {
 		"kubectl get pods -n {ns} -o wide  # then restore the chart's server.affinity, and replace a node: docs/operations/nodes.md",
 		"vault operator raft list-peers  # then replace a node with one on another machine: docs/operations/nodes.md")
 	for _, machine := range slices.Sorted(maps.Keys(byMachine)) {
-		if ids := byMachine[machine]; 2*len(ids) >= voters {
+		if ids := byMachine[machine]; 2*len(ids) >= voters { // the remaining voters are not a majority
 			c.add(Warning, "nodes_share_machine", fix,
 				"Nodes %s run on the machine %s, so losing it stops the cluster", strings.Join(ids, ", "), machine)
 		}

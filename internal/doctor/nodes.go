@@ -20,7 +20,8 @@ func (f Facts) checkNodes(c *Check) {
 		}
 	}
 
-	tolerance := ready - (voters/2 + 1)
+	majority := voters/2 + 1
+	tolerance := ready - majority // how many more voters can fail
 	quorum := fmt.Sprintf("%d of %d voters are ready", ready, voters)
 	if tolerance < 0 && slices.ContainsFunc(f.Members, Member.hasStorageFault) {
 		quorum += ", and requests may already fail"
@@ -102,7 +103,7 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
 	}
 
 	for _, other := range f.Members {
-		isReported := other.ID < m.ID && other.cannotReach(m)
+		isReported := other.ID < m.ID && other.cannotReach(m) // a mutual failure is reported once, for the lower ID
 		if m.cannotReach(other) && !isReported {
 			c.add(Critical, "node_partitioned", cmd.logs(m),
 				"Node %s cannot reach node %s at %s, so an election may fail", m.ID, other.ID, other.Address)
@@ -124,6 +125,7 @@ func (m Member) hasFullDisk() bool {
 func (m Member) defect() string {
 	switch l := m.Local; {
 	case l == nil:
+		return ""
 	case l.DataMissing:
 		return "has lost its data directory"
 	case l.StorageFault != "":
@@ -141,9 +143,10 @@ func (m Member) defectCause() string {
 	switch {
 	case l.DataMissing:
 		return "storage_missing"
-	case l.StorageFault == "" && m.auditOnlyLacksSpace():
-		return "disk_space"
-	case l.StorageFault == "":
+	case l.StorageFault == "": // the only other defect is that all audit devices fail
+		if m.auditOnlyLacksSpace() {
+			return "disk_space"
+		}
 		return "audit_failing"
 	case l.Files != nil && l.Files.Damage != "":
 		return "data_damaged"

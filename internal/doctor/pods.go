@@ -173,7 +173,7 @@ func (l Local) withoutPodSymptoms() *Local {
 
 // podSummary continues the power summary. It names only what every node has checked.
 func (f Facts) podSummary() string {
-	var checked []string
+	var checked []string // the labels that all members so far have in common
 	for i, m := range f.Members {
 		var labels []string
 		for _, o := range m.podObjects() {

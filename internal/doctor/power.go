@@ -41,7 +41,8 @@ func (f Facts) checkPower(c *Check) {
 }
 
 func (m Member) needsTransit() bool {
-	return !slices.ContainsFunc(m.Local.Seals, func(s Seal) bool { return s.unseals() && !s.Transit })
+	hasOtherSeal := slices.ContainsFunc(m.Local.Seals, func(s Seal) bool { return s.unseals() && !s.Transit })
+	return !hasOtherSeal
 }
 
 func (f Facts) checkStorage(c *Check, members []Member) {

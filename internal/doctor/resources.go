@@ -90,6 +90,10 @@ const (
 // CheckDisk judges a file system's free space.
 func CheckDisk(u *disk.UsageStat) Reading {
 	space := fmt.Sprintf("%d MiB free, %.0f%% used", u.Free>>20, u.UsedPercent)
+	// The warning comes a tenth of the disk before an eviction, but at most 20 GiB.
+	warnBytes := evictionLimit(u.Total) + min(u.Total/10, 20<<30)
+	warnInodes := evictionLimit(u.InodesTotal) + u.InodesTotal/10
+
 	switch {
 	case u.Free < fullDisk:
 		return Reading{u.Path, Critical, "only " + space}
@@ -97,9 +101,9 @@ func CheckDisk(u *disk.UsageStat) Reading {
 		return Reading{u.Path, Critical, fmt.Sprintf("only %d inodes are free", u.InodesFree)}
 	case u.Free < lowDisk && u.UsedPercent > 50, u.UsedPercent > 95:
 		return Reading{u.Path, Warning, "only " + space}
-	case u.Free < evictionLimit(u.Total)+min(u.Total/10, 20<<30):
+	case u.Free < warnBytes:
 		return Reading{u.Path, Warning, fmt.Sprintf("only %d MiB (%d%%) are free%s", u.Free>>20, 100*u.Free/u.Total, evictionNote)}
-	case u.InodesFree < evictionLimit(u.InodesTotal)+u.InodesTotal/10:
+	case u.InodesFree < warnInodes:
 		return Reading{u.Path, Warning, fmt.Sprintf("only %d of %d inodes are free%s", u.InodesFree, u.InodesTotal, evictionNote)}
 	}
 	return Reading{u.Path, OK, space}
@@ -115,6 +119,7 @@ func evictionLimit(total uint64) uint64 { return total / 20 }
 func CheckDiskInUse(u *disk.UsageStat) Reading {
 	reading := CheckDisk(u)
 
+	// An eviction is imminent within 2% of the disk, but at most 4 GiB.
 	lacksBytes := u.Free < evictionLimit(u.Total)+min(u.Total/50, 4<<30)
 	lacksInodes := u.InodesFree < evictionLimit(u.InodesTotal)+u.InodesTotal/50
 	if lacksBytes || lacksInodes {

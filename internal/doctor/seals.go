@@ -66,7 +66,7 @@ func (f Facts) sealFaults(m Member) (faults []sealFault) {
 			faults = append(faults, sealFault{sealUnchecked, s.Name, ""})
 		case s.Status != OK:
 			faults = append(faults, sealFault{sealFailing, s.Name, s.Text})
-		case hasDurableSeal, !s.Enrolled:
+		case hasDurableSeal, !s.Enrolled: // the next start does not depend on this seal's files
 		case len(s.VolatileFiles) > 0:
 			faults = append(faults, sealFault{sealFileVolatile, s.Name, strings.Join(s.VolatileFiles, ", ")})
 		case len(s.Pipes) > 0:

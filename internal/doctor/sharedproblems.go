@@ -26,9 +26,7 @@ func (s *sharedProblems) record(key string, m Member, severity Status, detail st
 	p := &(*s)[i]
 	p.members = append(p.members, m)
 	p.details = appendDistinct(p.details, detail)
-	if severity.Rank() > p.severity.Rank() {
-		p.severity = severity
-	}
+	p.severity = worse(p.severity, severity)
 }
 
 // fixEach joins the members' distinct fixes.

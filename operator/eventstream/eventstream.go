@@ -66,11 +66,12 @@ type Stream struct {
 func Open(ctx context.Context, client *http.Client, address string, header http.Header) (*Stream, error) {
 	denied := false
 	for i, stream := range streams {
+		isFollowStream := i == 0
 		url := strings.TrimSuffix(address, "/") + "/v1/sys/events/" + stream + "?json=true"
 		conn, response, err := websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: client, HTTPHeader: header})
 		if err == nil {
 			conn.SetReadLimit(maxEvent)
-			return &Stream{Follows: i == 0, conn: conn}, nil
+			return &Stream{Follows: isFollowStream, conn: conn}, nil
 		}
 
 		switch {
@@ -82,12 +83,12 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 			return nil, &Away{Status: response.StatusCode}
 		case response.StatusCode == http.StatusTooManyRequests:
 			return nil, fmt.Errorf("the server has no capacity for another event stream (HTTP %d)", response.StatusCode)
-		case i == 0 && invalidToken(response): // later, the first attempt may have spent the token's last use
+		case isFollowStream && invalidToken(response): // on a later attempt, the first one may have spent the token's last use
 			return nil, fmt.Errorf("%w: %w", ErrNone, ErrInvalidToken)
 		case response.StatusCode == http.StatusForbidden:
 			denied = true
 			continue
-		case i == 0:
+		case isFollowStream:
 			continue // not a Strongroom server
 		}
 		return nil, fmt.Errorf("%w (HTTP %d)", ErrNone, response.StatusCode)

@@ -88,12 +88,13 @@ func (q *queue) AddWithOpts(options priorityqueue.AddOpts, requests ...reconcile
 			}
 		}
 		if after > 0 {
-			q.retries.AddAfter(reconcile.Request{}, 0)
+			q.retries.AddAfter(reconcile.Request{}, 0) // only increments the retry metric
 		}
 		q.addLocked(request, after, priority)
 	}
 }
 
+// addLocked merges the request with its existing entry, if any. The earlier time and the higher priority win.
 func (q *queue) addLocked(request reconcile.Request, after time.Duration, priority int) {
 	if q.due.ShuttingDown() {
 		return
@@ -117,7 +118,7 @@ func (q *queue) addLocked(request reconcile.Request, after time.Duration, priori
 	d.timer = time.AfterFunc(after, func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if q.delayed[request] == d {
+		if q.delayed[request] == d { // a later add may have replaced d
 			q.addLocked(request, 0, d.priority)
 		}
 	})
@@ -145,7 +146,14 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 
 	request, _ = q.due.Get()
 	priority = q.scheduler.start(request)
+	q.startSlowTimer(request)
 
+	q.wakeWorker() // one change can let several requests start
+	return request, priority, false
+}
+
+// startSlowTimer counts a started request against the concurrency until it is done or becomes slow. The caller holds q.mu.
+func (q *queue) startSlowTimer(request reconcile.Request) {
 	var timer *time.Timer
 	timer = time.AfterFunc(q.scheduler.slowThreshold(request), func() {
 		q.mu.Lock()
@@ -156,9 +164,6 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 		}
 	})
 	q.fresh[request] = timer
-
-	q.wakeWorker() // one change can let several requests start
-	return request, priority, false
 }
 
 // wakeWorker wakes the worker that waited least, if a request can start. The spare workers then never grow their stacks.

@@ -55,9 +55,9 @@ func (s *scheduler) markDue(request reconcile.Request, priority int) {
 	switch e := s.entries[request]; {
 	case e == nil:
 		s.entries[request] = &entry{priority: priority}
-	case e.element == nil:
+	case e.element == nil: // in flight, so it is in no list yet
 		e.priority = max(e.priority, priority)
-	case priority > e.priority:
+	case priority > e.priority: // queued, so it must move to the list of its new priority
 		s.remove(request)
 		e.priority = priority
 		s.Push(request)

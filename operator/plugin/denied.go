@@ -12,7 +12,7 @@ import (
 
 // haltDenied stops the walk at a missing capability that --login found, and adds the server's explanation, if any.
 func (w *walk) haltDenied(ctx context.Context, client *vault.Client, at *account, path, capability, message string) {
-	if w.stop <= atPolicy {
+	if w.stop <= atPolicy { // the walk has already halted at this step or an earlier one
 		return
 	}
 

@@ -149,6 +149,7 @@ func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, 
 			continue
 		}
 
+		// CleanPath trims outer slashes, so test the name in the middle of a path.
 		if _, err := serverconfig.CleanPath("folder/" + name + "name"); err != nil {
 			e.recordOmission(path+name, "the operator cannot manage this name")
 			continue

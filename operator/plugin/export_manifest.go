@@ -29,16 +29,21 @@ func (e *exporter) resourceName(kind, mount, name string) string {
 		plain = mount + "." + name
 	}
 
-	chosen := plain
-	valid := e.serverNamespace == "" && !strings.Contains(mount, ".") && len(validation.IsDNS1123Subdomain(plain)) == 0
-	for attempt := 0; !valid || e.taken[kind+"/"+chosen]; attempt++ {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d", e.serverNamespace, mount, name, attempt))
-		chosen = strings.TrimPrefix(fmt.Sprintf("%s-%x", slugify(e.serverNamespace+" "+plain), sum[:4]), "-")
-		valid = true
+	isValid := e.serverNamespace == "" && !strings.Contains(mount, ".") && len(validation.IsDNS1123Subdomain(plain)) == 0
+	if isValid && !e.taken[kind+"/"+plain] {
+		e.taken[kind+"/"+plain] = true
+		return plain
 	}
 
-	e.taken[kind+"/"+chosen] = true
-	return chosen
+	slug := slugify(e.serverNamespace + " " + plain)
+	for attempt := 0; ; attempt++ {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d", e.serverNamespace, mount, name, attempt))
+		hashed := strings.TrimPrefix(fmt.Sprintf("%s-%x", slug, sum[:4]), "-") // the slug may be empty
+		if !e.taken[kind+"/"+hashed] {
+			e.taken[kind+"/"+hashed] = true
+			return hashed
+		}
+	}
 }
 
 // slugify joins the ASCII letters and digits of name with dashes, in lower case and in at most maxSlug bytes.

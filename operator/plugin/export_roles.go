@@ -92,6 +92,7 @@ func roleFields(method string, data object) (object, error) {
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(data)) {
 		value := data[name]
+		// A deprecated parameter is exported under its current name, unless that has a value of its own.
 		if current := serverconfig.Replacement(name); slices.Contains(known, current) {
 			if !isEmpty(data[current]) {
 				continue

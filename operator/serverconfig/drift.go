@@ -80,6 +80,7 @@ func (o *Object) Resets(state Values, baseline *Baseline) Values {
 			continue
 		}
 
+		// The baseline has only a hash, so the earlier value is known only if it was zero or true.
 		zero := zeroLike(state[field])
 		baselineHash, inBaseline := baseline.ServerFields[field]
 		switch {
@@ -135,7 +136,8 @@ func (o *Object) matches(field string, state Values) bool {
 	if field == "policy" && strings.HasPrefix(o.Path, PolicyPrefix) {
 		return strings.TrimSpace(formatScalar(want)) == strings.TrimSpace(formatScalar(got))
 	}
-	return equal(want, got, strings.HasSuffix(field, "statements"))
+	ordered := strings.HasSuffix(field, "statements") // a database runs them in order; other lists are sets
+	return equal(want, got, ordered)
 }
 
 // hashValue ignores the order of a list, because Vault returns some sets in a random order.

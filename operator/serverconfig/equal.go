@@ -58,7 +58,7 @@ func equalScalar(want, got string, isNumber bool) bool {
 
 func equalList(want any, got []any, ordered bool) bool {
 	items, isList := want.([]any)
-	if !isList {
+	if !isList { // want is a single item, a JSON array in a string, or a comma-separated list
 		if len(got) == 1 && equal(want, got[0], ordered) {
 			return true
 		}
@@ -73,6 +73,7 @@ func equalList(want any, got []any, ordered bool) bool {
 		return slices.EqualFunc(items, got, same)
 	}
 
+	// Compare as sets. The server may drop an empty item.
 	for _, item := range items {
 		if item != "" && !slices.ContainsFunc(got, func(other any) bool { return same(item, other) }) {
 			return false
@@ -150,12 +151,13 @@ func parseDuration(text string) (time.Duration, bool) {
 		return 0, true
 	}
 	if days, ok := strings.CutSuffix(text, "d"); ok {
-		hours, err := time.ParseDuration(days + "h")
+		hours, err := time.ParseDuration(days + "h") // Go has no unit for days
 		return 24 * hours, err == nil
 	}
 
 	duration, err := time.ParseDuration(text)
-	if err != nil && strings.Trim(text, "-.0123456789") == "" {
+	isBareNumber := strings.Trim(text, "-.0123456789") == ""
+	if err != nil && isBareNumber {
 		duration, err = time.ParseDuration(text + "s")
 	}
 	return duration, err == nil

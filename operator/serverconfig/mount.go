@@ -69,6 +69,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	config := Values{}
 	options := Values{}
 	lockout := Values{}
+	exists := current != nil
 	currentKVVersion := cmp.Or(formatScalar(current["options.version"]), "1")
 
 	for name, value := range values {
@@ -78,7 +79,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		}
 
 		switch {
-		case name == "options.version" && current != nil && value != currentKVVersion:
+		case name == "options.version" && exists && value != currentKVVersion:
 			// An upgrade cannot be undone, and moves every secret to a path that existing clients and policies do not name.
 			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: "+
 				"correct the spec, or upgrade a version 1 mount with `vault kv enable-versioning`", path, currentKVVersion)
@@ -92,7 +93,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		case name == "description" || name == "plugin_version":
 			create[name] = value
 			tune[name] = value
-		case current != nil && !equal(value, current[name], false):
+		case exists && !equal(value, current[name], false): // the remaining parameters are fixed at creation
 			return nil, fmt.Errorf(
 				"the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
 				name, path, formatScalar(current[name]))
@@ -105,11 +106,11 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	}
 
 	var requests []Request
-	if current == nil {
+	if !exists {
 		create["config"] = config
 		create["options"] = options
 		requests = append(requests, Request{path, create})
-		if len(lockout) == 0 {
+		if len(lockout) == 0 { // only the lockout settings need a tune request after the creation
 			return requests, nil
 		}
 	} else if len(options) > 0 {

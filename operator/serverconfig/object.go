@@ -160,6 +160,7 @@ func (o *Object) State(data Values) Values {
 	}
 
 	state := maps.Clone(data)
+	// A database connection returns its plugin's parameters nested, and one parameter under another name.
 	if details, ok := data["connection_details"].(map[string]any); ok && o.schema.hasField("plugin_name") {
 		maps.Copy(state, details)
 		state["root_rotation_statements"] = data["root_credentials_rotate_statements"]

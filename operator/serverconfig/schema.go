@@ -107,5 +107,6 @@ func (s Schema) acceptsAnyField() bool {
 // isItemOf reports whether the path is one named item of a collection, such as /roles/{name}.
 func (s Schema) isItemOf(collections ...string) bool {
 	collection, name, _ := strings.Cut(s.Template, "/{")
-	return strings.Count(name, "/") == 0 && name != "" && slices.Contains(collections, strings.TrimPrefix(collection, "/"))
+	endsInName := name != "" && !strings.Contains(name, "/")
+	return endsInName && slices.Contains(collections, strings.TrimPrefix(collection, "/"))
 }

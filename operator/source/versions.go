@@ -177,7 +177,7 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 			return Refusal(login, "update", latest.Path, err)
 		}
 		if refused != nil {
-			refused.Request.Capability = "create"
+			refused.Request.Capability = "create" // Write has recorded "update"
 		}
 		return Refusal(login, "create", latest.Path, err)
 	})

@@ -46,6 +46,7 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 		r.spec.Want.Data = live.Data
 	}
 
+	// Record the namespaces before the writes, so that a crash leaves no untracked copy.
 	if err := r.intend(ctx, chosen...); err != nil {
 		return err
 	}
@@ -69,7 +70,7 @@ func (r *syncRun) syncCopies(ctx context.Context) error {
 		}
 	}
 
-	if err := r.leave(ctx, chosen); err != nil {
+	if err := r.leave(ctx, chosen); err != nil { // deletes the copies in all other namespaces
 		return err
 	}
 	*copier.CopiedTo() = copies

@@ -35,6 +35,7 @@ func (r *syncRun) syncOrCreate(ctx context.Context) error {
 		return failure
 	}
 
+	// The target exists after all: discard the first attempt's state and status.
 	*r = start
 	r.before.SyncStatus().DeepCopyInto(r.resource.SyncStatus())
 	return r.sync(ctx)

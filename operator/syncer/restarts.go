@@ -39,7 +39,8 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	// Watching different keys does not count as a change of data.
 	formerSelection, _, _ := strings.Cut(status.RestartedMAC, ":")
 	selection, _, _ := strings.Cut(mark.MAC, ":")
-	if formerSelection != selection || !restart.Due(status, mark, !r.known.drawn) {
+	sameMACKey := !r.known.drawn
+	if formerSelection != selection || !restart.Due(status, mark, sameMACKey) {
 		recordRestarted(status, mark)
 		return nil
 	}
@@ -87,7 +88,7 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 	}
 	selection := strings.Join(slices.Sorted(slices.Values(keys)), "\n")
 
-	if len(keys) == 0 && len(r.spec.Transient) > 0 {
+	if len(keys) == 0 && len(r.spec.Transient) > 0 { // without a selection, all keys but the transient ones are watched
 		for _, key := range slices.Sorted(maps.Keys(data)) {
 			if !slices.Contains(r.spec.Transient, key) {
 				keys = append(keys, key)

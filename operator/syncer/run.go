@@ -223,6 +223,7 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 		return err
 	}
 
+	// Prefer the target's MAC key, then the one in memory, then a new one.
 	if len(r.known.key) == 0 {
 		r.known.key = r.memory.key(client.ObjectKeyFromObject(r.resource))
 	}

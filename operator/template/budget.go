@@ -56,7 +56,8 @@ type budget struct {
 
 // chargeTime fails if no time is left. It may wait for the namespace's turn.
 func (b *budget) chargeTime() error {
-	if !b.holdsTurn && !b.cpu.Exceeds(maxQuickTime) {
+	isQuick := !b.holdsTurn && !b.cpu.Exceeds(maxQuickTime)
+	if isQuick {
 		return nil
 	}
 	if b.cpu.Exceeds(maxTime) {

@@ -51,6 +51,7 @@ func isMostOfArgument(s string, arguments []reflect.Value) bool {
 		return false
 	}
 
+	// A substring shares its parent's memory, so its first byte lies within the argument.
 	start := reflect.ValueOf(s).Pointer()
 	return slices.ContainsFunc(arguments, func(argument reflect.Value) bool {
 		if argument.Kind() == reflect.Interface {
@@ -106,7 +107,7 @@ func (m *memoryAccount) add(function string, arguments []reflect.Value, result a
 		return v
 
 	case []string: // every function creates its list
-		if cap(v) > len(v) {
+		if cap(v) > len(v) { // drop the spare capacity
 			v = append([]string{}, v...)
 		}
 		m.track(v, cap(v)*stringBytes)
@@ -130,7 +131,7 @@ func (m *memoryAccount) copyElements(list []string) {
 	}
 }
 
-// check fails if the live results are too large.
+// check fails if the live results are too large. It forces a collection only if refunding what is already freed is not enough.
 func (m *memoryAccount) check() error {
 	if m.used > maxRetained {
 		m.refund()

@@ -85,5 +85,6 @@ func bcryptWithSalt(password string, salt []byte) (string, error) {
 	}
 
 	encoding := base64.NewEncoding("./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789").WithPadding(base64.NoPadding)
-	return fmt.Sprintf("$2a$%02d$%s%s", bcryptCost, encoding.EncodeToString(salt), encoding.EncodeToString(sum[:len(sum)-1])), nil
+	digest := sum[:len(sum)-1] // bcrypt encodes only 23 of the 24 bytes
+	return fmt.Sprintf("$2a$%02d$%s%s", bcryptCost, encoding.EncodeToString(salt), encoding.EncodeToString(digest)), nil
 }

@@ -70,10 +70,10 @@ func (l *Limiter) Record() {
 	switch {
 	case l.idle():
 		l.strikes = 0
-	case !l.inQuietPeriod():
+	case !l.inQuietPeriod(): // each whole quiet period cancels one strike
 		quietPeriods := int(l.asked.Sub(l.last) / l.Quiet)
 		l.strikes = max(0, l.strikes-quietPeriods)
-	case l.strikes < l.Burst || l.minInterval() < l.Max:
+	case l.strikes < l.Burst || l.minInterval() < l.Max: // strikes stop growing once the delay has reached Max
 		l.strikes++
 	}
 
@@ -88,6 +88,7 @@ func (l *Limiter) minInterval() time.Duration {
 	return timing.Backoff(l.strikes-l.Burst, min(l.Quiet, time.Second), l.Max)
 }
 
+// idle reports whether the last action is so old that its strikes no longer apply.
 func (l *Limiter) idle() bool { return l.last.IsZero() || time.Since(l.last) > 4*l.Max }
 
 // Group holds one Limiter for each key, and drops idle ones. It is safe for concurrent use.

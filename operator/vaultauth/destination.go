@@ -23,6 +23,8 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 	if !inherits {
 		return nil
 	}
+
+	// A namespace that may use the VaultAuthGlobal without being in its allowedNamespaces is trusted to choose the server.
 	for _, chooser := range []string{auth.Namespace, all.connection.Namespace} {
 		if r.Permits(nil, all.global.Namespace, chooser) {
 			return nil

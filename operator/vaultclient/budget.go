@@ -94,12 +94,15 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 
 // countLarge changes the number of large accounts in n.
 func (b *budgets) countLarge(n *namespaceBudget, delta int) {
-	if n.large > 0 {
-		b.large--
-	}
+	wasLarge := n.large > 0
 	n.large += delta
-	if n.large > 0 {
+	isLarge := n.large > 0
+
+	switch {
+	case isLarge && !wasLarge:
 		b.large++
+	case wasLarge && !isLarge:
+		b.large--
 	}
 }
 
@@ -156,6 +159,7 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 		n.cost += cost
 		a.shared += cost
 	case n.exempt == nil:
+		// The namespace is over its budget. One account may go on, and its cost no longer counts against the others.
 		n.exempt = a
 		n.cost -= a.shared
 		a.shared = 0

@@ -115,7 +115,7 @@ func (ss *sessionCache) close() {
 	ss.closed = true
 }
 
-// current returns the session under key if it needs no refresh.
+// acquireCached returns the session under key if it needs no refresh, or nil. The caller must release it.
 func (ss *sessionCache) current(key LoginKey) (*session, error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -265,8 +265,9 @@ func (ss *sessionCache) release(s *session, denied bool) {
 		delete(ss.held, key)
 		s.retired = true
 	}
-	if s.retired && s.worked && ss.held[key] == nil {
-		s.worked = false
+	isDropped := s.retired && ss.held[key] == nil // and not replaced
+	if isDropped && s.worked {
+		s.worked = false // each token resets the throttle only once
 		ss.limits.Reset(key)
 	}
 	mustLogOut := s.retired && s.users == 0

@@ -35,15 +35,16 @@ func (s *syncRun) resolveAccessors(ctx context.Context) error {
 
 	accessors := make(map[string]string)
 	for _, reference := range references {
-		path := strings.TrimPrefix(strings.Trim(reference[2], "/"), "auth/") + "/"
+		match, templateStart, mountName := reference[0], reference[1], reference[2]
+		path := strings.TrimPrefix(strings.Trim(mountName, "/"), "auth/") + "/"
 		mount, _ := mounts[path].(map[string]any)
 		accessor, _ := mount["accessor"].(string)
 		if accessor == "" || len(accessor) > maxAccessorLength {
 			return condition.Problemf(v1beta1.ReasonMountNotFound,
 				"the policy was not written, because there is no auth method at auth/%s: enable it, or correct {{accessor:%s}}",
-				path, reference[2])
+				path, mountName)
 		}
-		accessors[reference[0]] = reference[1] + accessor
+		accessors[match] = templateStart + accessor
 	}
 
 	s.want.Values["policy"] = accessorReference.ReplaceAllStringFunc(text, func(reference string) string { return accessors[reference] })

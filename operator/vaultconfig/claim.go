@@ -44,7 +44,7 @@ func samePath(a, b *v1beta1.PathClaim) bool {
 		if match == nil {
 			return path
 		}
-		name := match[1] + match[2]
+		name := match[1] + match[2] // only one of the two groups matches
 		return strings.TrimSuffix(path, name) + strings.ToLower(name)
 	}
 	return fold(fullPath(a)) == fold(fullPath(b))
@@ -175,7 +175,7 @@ func (r claimant) ownsInsteadOf(object resource, exists bool) bool {
 	if !claimOf(r).Owned {
 		return false
 	}
-	if claimOf(object).Owned {
+	if claimOf(object).Owned { // of two owners, the older one wins
 		return r.verified && compareAge(r, object) < 0
 	}
 	return r.verified || exists

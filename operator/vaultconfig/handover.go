@@ -38,7 +38,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	adopters := slices.DeleteFunc(rivals, func(other claimant) bool {
 		spec, status := other.Managed()
 		wantsPath := spec.Adopt || status.Claim.Owned
-		return !other.verified || isDeleted(other) || !wantsPath
+		adopts := other.verified && !isDeleted(other) && wantsPath
+		return !adopts
 	})
 
 	for _, other := range adopters {

@@ -84,7 +84,7 @@ func redact(message string, secrets []string) string {
 	for i := range len(message) {
 		if !hidden[i] {
 			b.WriteByte(message[i])
-		} else if i == 0 || !hidden[i-1] {
+		} else if i == 0 || !hidden[i-1] { // one marker for each run of hidden bytes
 			b.WriteString("[redacted]")
 		}
 	}

@@ -104,7 +104,8 @@ func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path st
 func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) error {
 	old := s.status.Claim
 	unmoved := old != nil && samePath(old, claim) && sameServer(old, claim)
-	if _, inside := s.server.relativePath(); unmoved && !old.Authorized && !inside {
+	_, reachable := s.server.relativePath()
+	if unmoved && !old.Authorized && !reachable {
 		// An earlier release stored this claim, although the login cannot reach the namespace.
 		s.status.Claim = nil
 		s.status.Applied = nil

@@ -69,7 +69,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 		isDropped := earlier.Number == 0 // the server drops the oldest versions first
 		exceedsHistory := latest.Number-n == maxHistory && n > 1
 		if isDropped || exceedsHistory {
-			unreadable = max(unreadable, 1)
+			unreadable = max(unreadable, 1) // version 1 stands for all versions that were not read
 			break
 		}
 		if earlier.Deleted {

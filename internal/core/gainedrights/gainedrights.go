@@ -56,7 +56,7 @@ func Describe(name, text string, routes []Route) string {
 	acl := policy.Compile(p)
 	gains := map[string]bool{}
 	for _, rule := range p.Rules {
-		if rule.Allows(engine.Create) == rule.Allows(engine.Update) {
+		if rule.Allows(engine.Create) == rule.Allows(engine.Update) { // with both or neither, Vault decides the same
 			continue
 		}
 
@@ -91,6 +91,7 @@ func (c Route) String() string {
 
 // isDecidedBy reports whether rule applies to some new object, and no other rule of acl overrides it or adds the other capability.
 func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
+	// Add the rule under its pattern, in which wildcards replace any templates.
 	pattern := rule.Pattern()
 	acl = acl.With(&policy.Policy{Rules: []policy.Rule{{Path: pattern, Capabilities: rule.Capabilities}}})
 
@@ -105,13 +106,14 @@ func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 		name = start + unusedName
 	}
 
-	return slices.ContainsFunc([]string{name, name + "/" + unusedName}, func(name string) bool {
-		deciding := acl.DecidingRule(engine.Create, c.folder+name)
-		if !c.creates(name) || deciding == nil || deciding.Path != pattern {
-			return false
+	for _, candidate := range []string{name, name + "/" + unusedName} {
+		deciding := acl.DecidingRule(engine.Create, c.folder+candidate)
+		ruleDecides := deciding != nil && deciding.Path == pattern
+		if c.creates(candidate) && ruleDecides && deciding.Allows(engine.Create) != deciding.Allows(engine.Update) {
+			return true
 		}
-		return deciding.Allows(engine.Create) != deciding.Allows(engine.Update)
-	})
+	}
+	return false
 }
 
 // creates reports whether a write to name, which is below the folder, can create an object.

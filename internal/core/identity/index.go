@@ -61,7 +61,7 @@ func (x index) list(ctx context.Context, tx *storage.Tx, by string) ([]string, e
 
 // listNames returns the sorted names of all records. name maps an ID to its name.
 func (x index) listNames(ctx context.Context, tx *storage.Tx, name func(id string) (string, error)) ([]string, error) {
-	names, err := x.list(ctx, tx, "id/")
+	names, err := x.list(ctx, tx, "id/") // the loop replaces each ID with its name
 	for i := 0; err == nil && i < len(names); i++ {
 		names[i], err = name(names[i])
 	}

@@ -93,7 +93,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 			return removed, err
 		}
 
-		group, ns, ok := strings.Cut(strings.TrimPrefix(key, gone), ".")
+		group, ns, ok := strings.Cut(strings.TrimPrefix(key, gone), ".") // reverses goneKey
 		if !ok {
 			ns = "root"
 		}
@@ -114,6 +114,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 	return removed, nil
 }
 
+// sweepBatch removes n members from a deleted group. The last batch also takes the group off the queue.
 func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n int, more bool, err error) {
 	const batch = 200
 	tx := storage.Begin(store)

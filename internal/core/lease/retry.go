@@ -30,18 +30,21 @@ func (b *Book) Expire(tx *storage.Tx, l *Lease) error {
 	}
 
 	l.expire(now)
-	l.Retry = l.Due
+	l.Retry = l.Due // RecordFailure needs the original schedule
 	return b.put(tx, l, now.Unix())
 }
 
 // RecordFailure records a failed attempt to revoke l, and queues the next one.
 // An attempt that Expire moved up is treated as in RequestFailed.
 func (b *Book) RecordFailure(tx *storage.Tx, l *Lease, cause error) error {
-	latest := l.Retry // the next attempt is not postponed beyond this time
+	originalDue := l.Retry // 0 unless Expire moved this attempt up
 	l.Retry = 0
-	if latest <= time.Now().Unix() {
+
+	latest := int64(math.MaxInt64) // the next attempt is not postponed beyond this time
+	if isEarly := originalDue > time.Now().Unix(); isEarly {
+		latest = originalDue
+	} else {
 		l.Tries = min(l.Tries+1, MaxTries)
-		latest = math.MaxInt64
 	}
 
 	if l.Irrevocable() {

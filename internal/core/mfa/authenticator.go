@@ -98,7 +98,7 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 
 	var proof *factor
 	for _, f := range factors {
-		if f.method.ID == m.ID {
+		if f.method.ID == m.ID { // the app being replaced takes precedence over CurrentMethod
 			proof = f
 			break
 		}
@@ -118,5 +118,6 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 			"omit this parameter to have a new secret generated")
 	}
 
-	return true, g.useCode(p, proof, setup.CurrentCode)
+	err = g.useCode(p, proof, setup.CurrentCode)
+	return true, err
 }

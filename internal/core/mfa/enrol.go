@@ -2,7 +2,6 @@ package mfa
 
 import (
 	"context"
-	"slices"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -33,11 +32,18 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	}
 
 	if requester.login {
-		offering := slices.DeleteFunc(slices.Clone(requester.constraints), func(n Constraint) bool { return n.option(m.ID) == nil })
-		if !m.SelfEnrol || len(offering) == 0 {
+		var offered, needed bool
+		for _, constraint := range requester.constraints {
+			if constraint.option(m.ID) != nil {
+				offered = true
+				needed = needed || !constraint.enrolled()
+			}
+		}
+
+		if !m.SelfEnrol || !offered {
 			return errNoSelfEnrol
 		}
-		if !slices.ContainsFunc(offering, func(n Constraint) bool { return !n.enrolled() }) {
+		if !needed {
 			return errAlreadyEnrolled
 		}
 	}

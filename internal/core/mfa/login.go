@@ -103,7 +103,9 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 	}
 
 	slices.SortStableFunc(constraints, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
-	if slices.ContainsFunc(constraints, Constraint.enrolled) || !slices.ContainsFunc(constraints, Constraint.canEnrol) {
+	usesExistingFactor := slices.ContainsFunc(constraints, Constraint.enrolled)
+	offersEnrolment := slices.ContainsFunc(constraints, Constraint.canEnrol)
+	if usesExistingFactor || !offersEnrolment {
 		return constraints, nil
 	}
 

@@ -72,11 +72,11 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	if err := g.verifyPasskeyResponse(p, f, challenge.Challenge, response); err != nil {
 		return nil, err
 	}
-	if !challenge.Registration {
+	if !challenge.Registration { // an existing passkey was accepted, so the browser may now create the new one
 		return p.issueAddChallenge(f, true)
 	}
 
-	f.ring.Keys[len(f.ring.Keys)-1].Name = name
+	f.ring.Keys[len(f.ring.Keys)-1].Name = name // verifyPasskeyResponse has appended the new passkey
 	// Set proved, because the registration challenge is sent only after the caller has used an existing passkey.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }

@@ -99,7 +99,7 @@ func (p Person) Challenge(
 func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Challenge, response string) error {
 	m := f.method
 	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}
-	limit := lockout.Config{}
+	limit := lockout.Config{} // the default threshold and duration
 	if g.lockouts.Locked(name, limit) {
 		return errTooManyPasskeyFailures
 	}
@@ -118,7 +118,7 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 		return errTooManyPasskeyFailures
 	}
 
-	f.ring = &keyring{Keys: keys, Merged: f.ring.Merged}
+	f.ring = &keyring{Keys: keys, Merged: f.ring.Merged} // drops AddChallenge, which is valid only once
 	return nil
 }
 
@@ -128,8 +128,9 @@ var errTooManyPasskeyFailures = engine.Errorf(engine.Denied, "login MFA: too man
 
 // verifyLoginPasskey checks the browser's response to the login's last challenge for m.
 func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Method, response string, pending *Pending, requester enroller) error {
-	challenge, ok := pending.Challenges[m.ID]
-	if !ok || !strings.HasPrefix(strings.TrimSpace(response), "{") {
+	challenge, challenged := pending.Challenges[m.ID]
+	looksLikeJSON := strings.HasPrefix(strings.TrimSpace(response), "{")
+	if !challenged || !looksLikeJSON {
 		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: "+
 			"sign in to the web UI, or run vault login, which opens a browser", m.ID)
 	}

@@ -37,6 +37,7 @@ func (m *TOTPConfig) Validate() error {
 		return err
 	}
 
+	_, knownAlgorithm := algorithms[m.Algorithm]
 	switch {
 	case strings.TrimSpace(m.Issuer) == "" || strings.Contains(m.Issuer, ":") || len(m.Issuer) > 128:
 		return engine.Invalidf("issuer is required, must be at most 128 bytes, and must not contain ':'")
@@ -46,7 +47,7 @@ func (m *TOTPConfig) Validate() error {
 		return engine.Invalidf("key_size must be between 16 and 64 bytes")
 	case m.QRSize != 0 && (m.QRSize < 100 || m.QRSize > 1000):
 		return engine.Invalidf("qr_size must be 0, or between 100 and 1000 pixels")
-	case algorithms[m.Algorithm] == 0 && m.Algorithm != "SHA1":
+	case !knownAlgorithm:
 		return engine.Invalidf("algorithm must be SHA1, SHA256 or SHA512")
 	case m.Digits != 6 && m.Digits != 8:
 		return engine.Invalidf("digits must be 6 or 8")

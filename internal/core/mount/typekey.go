@@ -21,7 +21,7 @@ func TypeName(key string) string { return strings.TrimPrefix(key, secretsPrefix)
 // findType returns the named auth method or secrets engine. If only the other kind exists, it returns that, so that the caller can
 // explain the mistake.
 func findType(types map[string]Type, name string, auth bool) (Type, bool) {
-	if TypeName(name) != name {
+	if strings.HasPrefix(name, secretsPrefix) { // a key of the table is not a type's name
 		return Type{}, false
 	}
 

@@ -22,7 +22,9 @@ func (t *Tree) Adopt(ctx context.Context, tx *storage.Tx, adopted []Adopted) err
 	var change entry
 	seen := map[string]bool{}
 	for _, a := range adopted {
-		if seen[a.ID] || seen[a.Path] || t.ByID(a.ID) != nil || t.byPath.get(a.Path) != nil {
+		isDuplicate := seen[a.ID] || seen[a.Path]
+		exists := t.ByID(a.ID) != nil || t.byPath.get(a.Path) != nil
+		if isDuplicate || exists {
 			return engine.Invalidf("the namespace %q already exists: delete it first", a.Path)
 		}
 		seen[a.ID], seen[a.Path] = true, true

@@ -74,7 +74,7 @@ func (t *Tree) decode(value []byte, get func(key string) ([]byte, error)) (*Tree
 		at = position{e.Previous, at.Length - 1}
 	}
 
-	if at == (position{}) {
+	if readWholeLog := at == (position{}); readWholeLog {
 		t = emptyTree(t.forest)
 	} else if at != t.log {
 		return nil, fmt.Errorf("namespace: the log is damaged: it has more than %d entries", h.Length)
@@ -136,6 +136,7 @@ func (t *Tree) save(ctx context.Context, tx *storage.Tx, change entry) error {
 	at := t.log
 	needsCompaction := at.Length > t.byID.count/compactionRatio
 	if !useLog || at.Length == 0 || needsCompaction {
+		// Write the whole tree, as the single value or as the first entry of a new log.
 		if err := deleteLog(ctx, tx); err != nil {
 			return err
 		}
@@ -178,6 +179,7 @@ func HasLog(ctx context.Context, store storage.Store) (bool, error) {
 
 // MayGetLog reports whether the tree has a log or may get one soon, even if store lags behind the leader. It decrypts nothing.
 func MayGetLog(ctx context.Context, store storage.Store) bool {
-	records, err := storage.Begin(store).View(recordPrefix).List(ctx, "", "", logThreshold/2)
-	return err != nil || len(records) == logThreshold/2
+	const nearThreshold = logThreshold / 2
+	records, err := storage.Begin(store).View(recordPrefix).List(ctx, "", "", nearThreshold)
+	return err != nil || len(records) == nearThreshold
 }

@@ -36,13 +36,13 @@ func (x *index) set(key string, n *Namespace) {
 	}
 	x.owned[i] = true
 
-	x.count -= len(x.shards[i])
+	sizeBefore := len(x.shards[i])
 	if n == nil {
 		delete(x.shards[i], key)
 	} else {
 		x.shards[i][key] = n
 	}
-	x.count += len(x.shards[i])
+	x.count += len(x.shards[i]) - sizeBefore
 }
 
 func (x *index) values(yield func(*Namespace) bool) {

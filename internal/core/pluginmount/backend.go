@@ -46,7 +46,8 @@ func (b *backend) withPlugin(ctx context.Context, do func(*pluginhost.Attachment
 		return storage.ErrNotLeader
 	}
 
-	err := pluginError(b.id, b.host.instance(b.place, b.id).withPlugin(ctx, do))
+	err := b.host.instance(b.place, b.id).withPlugin(ctx, do)
+	err = pluginError(b.id, err)
 	if failed, ok := errors.AsType[*engine.PluginError](err); ok {
 		return engine.Errorf(engine.Upstream, "%s", failed.Text)
 	}
@@ -144,6 +145,7 @@ func (b *backend) send(ctx context.Context, req *pluginwire.Request) (resp *plug
 	return resp, err
 }
 
+// serve passes a client's request to the plugin. admitted is the protection that Route reported, which a reload may have changed.
 func (b *backend) serve(ctx context.Context, req *engine.Request, admitted access) (*engine.Response, error) {
 	in, err := clientRequest(req)
 	if err != nil {
@@ -189,7 +191,7 @@ func (b *backend) exists(ctx context.Context, req *engine.Request) (bool, error)
 		err = replyError(&pluginwire.RequestReply{Err: reply.Err})
 	}
 
-	exists := reply.Exists || !reply.Checked
+	exists := reply.Exists || !reply.Checked // on a path without an existence check, every write is an update
 	return exists, cmp.Or(b.host.Gate.closedError(), err)
 }
 

@@ -75,6 +75,7 @@ func (g *Gate) Drain(ctx context.Context) (resume func()) {
 // close makes Enter fail with err.
 func (g *Gate) close(err error) { g.update(func() { g.err = err }) }
 
+// closedError returns the error that close was given, or nil. It takes precedence over the error of a call that the closing interrupted.
 func (g *Gate) closedError() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -66,8 +66,8 @@ func (h *Host) Engine(ns string, e mount.Entry) engine.Engine {
 // Drop implements mount.Plugins.
 func (h *Host) Drop(uuid string) {
 	h.mu.Lock()
-
 	defer h.mu.Unlock()
+
 	if r := h.backends[uuid]; r != nil {
 		r.Close()
 		delete(h.backends, uuid)

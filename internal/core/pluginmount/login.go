@@ -36,11 +36,14 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 		BoundCIDRs:      auth.BoundCIDRs,
 	}
 
-	var renewable, known bool
+	var renewable bool
 	g.TTL, g.MaxTTL, renewable = leaseLimits(auth.Lease)
 	g.NotRenewable = !renewable
-	g.Type, known = map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
-	if !known || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0 {
+
+	// The keys are the SDK's token types: default, service, batch, default-service and default-batch.
+	tokenType, knownType := map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
+	g.Type = tokenType
+	if !knownType || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0 {
 		return nil, engine.Errorf(engine.Upstream, "no token was issued, "+
 			"because the plugin returned an unknown token type or a negative value (period, explicit max TTL or number of uses)")
 	}
@@ -121,7 +124,7 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 	isFromLogin := func(a *pluginwire.Alias, name string) bool { return a.ID == fromLogin && a.Name == name }
 	groupsMayBeStale := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, isFromLogin)
 	if groupsMayBeStale {
-		renewed.Alias = ""
+		renewed.Alias = "" // a renewal without an alias leaves the entity's external groups unchanged
 	} else {
 		renewed.Alias = l.Alias
 	}

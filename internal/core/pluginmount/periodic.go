@@ -29,6 +29,7 @@ func (h *Host) Run(ctx context.Context) {
 	}
 }
 
+// runRound stops the plugins of removed mounts, and starts the periodic work of all others.
 func (h *Host) runRound(ctx context.Context) error {
 	known, _ := h.selectInstances(selectAll)
 	for _, r := range known {
@@ -72,7 +73,7 @@ func (r *mountInstance) periodic() {
 	defer r.working.Store(false)
 
 	path, err := r.rollback("{}")
-	if path != "" && err != nil { // withPlugin has logged a failed start
+	if wasSent := path != ""; wasSent && err != nil { // withPlugin has logged a failed start
 		r.host.logger(r.id).Warn("the plugin's periodic work failed; retrying in a minute", "mount", path, "error", err)
 	}
 }

@@ -24,7 +24,7 @@ type Description struct {
 
 // Describe starts a binary to ask for its type and version. id.Type may be "".
 func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command) (Description, error) {
-	if id.Type == "" {
+	if id.Type == "" { // database plugins have their own handshake, so try that first
 		if d, err := h.Describe(ctx, catalog.ID{Type: catalog.Database, Name: id.Name}, c); err == nil {
 			return d, nil
 		}
@@ -40,20 +40,27 @@ func (h *Host) Describe(ctx context.Context, id catalog.ID, c pluginhost.Command
 	d := Description{Type: id.Type}
 	c.Log = h.logger(catalog.ID{Type: cmp.Or(id.Type, "unknown"), Name: id.Name})
 	err := h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) (err error) {
-		var version pluginwire.Text
-		versionErr := a.Call(ctx, "/logical.PluginVersion/Version", &pluginwire.Empty{}, &version)
-		if versionErr == nil { // older plugins lack the method
-			if v, err := catalog.ParseVersion(version.Value); err == nil && !catalog.IsBuiltinVersion(v) {
-				d.Version = v
-			}
-		}
-
+		d.Version = reportedVersion(ctx, a)
 		if id.Type != catalog.Database {
 			d.Type, err = reportedType(ctx, a)
 		}
 		return err
 	})
 	return d, err
+}
+
+// reportedVersion returns the semantic version that a plugin reports, or "".
+func reportedVersion(ctx context.Context, a *pluginhost.Attachment) string {
+	var reply pluginwire.Text
+	if err := a.Call(ctx, "/logical.PluginVersion/Version", &pluginwire.Empty{}, &reply); err != nil {
+		return "" // older plugins lack the method
+	}
+
+	version, err := catalog.ParseVersion(reply.Value)
+	if err != nil || catalog.IsBuiltinVersion(version) {
+		return ""
+	}
+	return version
 }
 
 // CheckStarts returns an error if the plugin of e does not start with e's options.

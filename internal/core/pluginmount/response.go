@@ -22,17 +22,7 @@ func responseFields(resp *pluginwire.Response) (data map[string]json.RawMessage)
 
 // replyFailure returns the HTTP status and message of a reply's error. The status is 0 if there is no error.
 func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
-	data := responseFields(reply.Response)
-	raw := data["error"]
-	hasError := raw != nil && string(raw) != "null"
-	hasDetails := len(data) == 2 && data["data"] != nil
-	hasOtherFields := len(data) > 1 && !hasDetails
-	if hasError && !hasOtherFields {
-		status = http.StatusBadRequest
-		if err := json.Unmarshal(raw, &message); err != nil {
-			message = string(raw)
-		}
-	}
+	status, message = responseFailure(reply.Response)
 
 	e := reply.Err
 	if e == nil {
@@ -65,6 +55,23 @@ func replyFailure(reply *pluginwire.RequestReply) (status int, message string) {
 		}
 	}
 	return status, cmp.Or(message, e.Text)
+}
+
+// responseFailure is replyFailure for an error in the response's data: a field "error", alone or with details in "data".
+func responseFailure(resp *pluginwire.Response) (status int, message string) {
+	data := responseFields(resp)
+	raw := data["error"]
+	hasError := raw != nil && string(raw) != "null"
+	hasDetails := len(data) == 2 && data["data"] != nil
+	hasOtherFields := len(data) > 1 && !hasDetails
+	if !hasError || hasOtherFields {
+		return 0, ""
+	}
+
+	if err := json.Unmarshal(raw, &message); err != nil {
+		message = string(raw)
+	}
+	return http.StatusBadRequest, message
 }
 
 func errorKind(status int) (engine.Kind, bool) {

@@ -18,9 +18,9 @@ const retireTimeout = 10 * time.Second
 // AwaitRetired waits until no disabled mount needs the plugin to revoke its leases. Any database mount may need any database plugin. It
 // returns an Invalid error after retireTimeout.
 func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
-	var ns string
-	needsPlugin := func(in string, e mount.Entry) bool {
-		ns = in
+	var ns string // of the mount that FindDisabled returns, which is the last one that it tests
+	needsPlugin := func(mountNS string, e mount.Entry) bool {
+		ns = mountNS
 		runsPlugin := e.Plugin != nil && pluginID(e) == id
 		mayUsePlugin := id.Type == catalog.Database && e.Type == "database"
 		return runsPlugin || mayUsePlugin

@@ -132,7 +132,8 @@ func (s *scratchStorage) list(_ context.Context, folder string) (names []string,
 
 	for _, key := range slices.Sorted(maps.Keys(s.records)) {
 		if rest, ok := strings.CutPrefix(key, folder); ok {
-			names = append(names, strings.SplitAfterN(rest, "/", 2)[0])
+			child := strings.SplitAfterN(rest, "/", 2)[0] // a folder keeps its slash
+			names = append(names, child)
 		}
 	}
 	return slices.Compact(names), nil

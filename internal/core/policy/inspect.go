@@ -11,8 +11,10 @@ import (
 
 // Operations returns the operations that capabilities can grant.
 func Operations() (ops []engine.Operation) {
-	for bit := Create; bit != 0; bit <<= 1 {
-		if bit&modifiers == 0 && bit.Names() != nil {
+	for bit := Create; bit != 0; bit <<= 1 { // until the bit is shifted out
+		isModifier := bit&modifiers != 0
+		isDefined := bit.Names() != nil
+		if isDefined && !isModifier {
 			ops = append(ops, engine.Operation(bit.String()))
 		}
 	}
@@ -61,7 +63,7 @@ func (r *Rule) Templated() bool { return r.template != nil }
 // Accessors returns the accessors of the auth methods that the rule's templates name.
 func (r *Rule) Accessors() (accessors []string) {
 	for _, p := range r.template {
-		if len(p.parts) > 2 && p.parts[1] == "aliases" {
+		if len(p.parts) > 2 && p.parts[1] == "aliases" { // entity.aliases.ACCESSOR.FIELD
 			accessors = append(accessors, p.parts[2])
 		}
 	}
@@ -87,6 +89,7 @@ func (r *Rule) Pattern() string {
 		return r.Path
 	}
 
+	// Fill each template with a marker, to find the segments that have one.
 	const marker = "\x00"
 	f, _ := r.options.fill(r.template, func([]string) (string, bool) { return marker, true })
 	segments := strings.Split(f.path, "/")

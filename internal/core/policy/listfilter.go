@@ -49,6 +49,7 @@ func parseListFilter(text string) (ListFilter, error) {
 		return ListFilter{}, err
 	}
 
+	// Two different keys must yield different paths.
 	first, err := f.Path("folder/", "first")
 	if err != nil {
 		return ListFilter{}, err

@@ -12,7 +12,7 @@ func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained b
 	}
 
 	c := a.find(path, op.Lists())
-	if c == nil || c.Capabilities&(Deny|Recover) != Recover {
+	if c == nil || c.Capabilities&Deny != 0 || c.Capabilities&Recover == 0 {
 		return false, false
 	}
 	if a.limit == nil {

@@ -65,8 +65,13 @@ func (s *solver) search(filled string, rest []piece) {
 	}
 
 	next, rest := rest[0], rest[1:]
+	if next.parts == nil { // literal text
+		s.search(filled+next.text, rest)
+		return
+	}
+
 	name := templateName(next.parts)
-	if value, ok := s.bound[name]; ok || next.parts == nil {
+	if value, isBound := s.bound[name]; isBound { // a repeated template keeps its value
 		s.search(filled+next.text+value, rest)
 		return
 	}
@@ -88,13 +93,16 @@ func (s *solver) candidates(filled string, endsSegment bool) (values []string) {
 
 	// tail is the part of the path after filled. A value is a prefix of tail without forbidden characters.
 	segmentStart := filled[strings.LastIndexByte(filled, '/')+1:]
-	tail, ok := strings.CutPrefix(strings.Join(s.segments[index:], "/"), segmentStart)
-	n := strings.IndexFunc(tail, s.options.forbids)
-	if n < 0 {
-		n = len(tail)
+	tail, startMatches := strings.CutPrefix(strings.Join(s.segments[index:], "/"), segmentStart)
+	if !startMatches {
+		tail = ""
+	}
+	longest := strings.IndexFunc(tail, s.options.forbids)
+	if longest < 0 {
+		longest = len(tail)
 	}
 
-	for ; ok && n > 0; n-- {
+	for n := longest; n > 0; n-- {
 		atSegmentEnd := n == len(tail) || tail[n] == '/'
 		mayEndInside := !atSegmentEnd && !endsSegment && utf8.RuneStart(tail[n])
 		if atSegmentEnd || mayEndInside {

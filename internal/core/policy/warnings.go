@@ -17,7 +17,8 @@ func (p *Policy) Warnings() []string {
 		if r.template != nil {
 			pattern = sample(r.template)
 		}
-		if !strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
+		hasInnerStar := strings.Contains(strings.TrimSuffix(pattern, "*"), "*")
+		if !hasInnerStar {
 			continue
 		}
 

@@ -64,7 +64,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 		t.ID = s.hash(raw)
 	}
 
-	return raw, tx.Expect(s.recordKey(t.ID), 0)
+	return raw, tx.Expect(s.recordKey(t.ID), 0) // version 0: no record may have this ID yet
 }
 
 // releaseValue fails if a valid token has this hash. It revokes an invalid one that the background cleanup has not reached yet.

@@ -147,7 +147,7 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 		return nil
 	}
 	switch t.Uses {
-	case 0:
+	case 0: // no limit
 		return nil
 	case 1:
 		return s.Revoke(ctx, tx, t)
@@ -212,7 +212,9 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 		tx.Put(s.emptyKey(t.ID), []byte(strings.Join(t.Elsewhere, "\n")))
 	}
 
-	if t.Hash != "" || !strings.HasPrefix(t.Path, "auth/token/") { // a login cannot choose its token's value
+	isIndexed := t.Hash != ""
+	isFromLogin := !strings.HasPrefix(t.Path, "auth/token/") // a login cannot choose its token's value
+	if isIndexed || isFromLogin {
 		return nil
 	}
 
@@ -279,7 +281,7 @@ func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time
 	if t == nil {
 		return time.Time{}, nil
 	}
-	return time.Unix(t.Created, -t.CreatedEarly), nil
+	return time.Unix(t.Created, -t.CreatedEarly), nil // Created is rounded up by CreatedEarly nanoseconds
 }
 
 // RevokeByID revokes the token id, created at path, unless it came from a mount other than mount ("": any). It reports whether the token is

@@ -44,6 +44,7 @@ func Open(ctx context.Context, store storage.Store, ns string) (*Store, error) {
 		return nil, fmt.Errorf("token: read the hash key: %w", err)
 	}
 
+	// This store has no namespace. It only holds the caches that In shares.
 	records := &Records{cache: storage.NewCache[*Token](cachedTokens)}
 	first := &Store{Records: records, RoleRecords: RoleRecords{cache: storage.NewCache[*Role](cachedRoles)}}
 	return first.In(ns, "", e.Value)
@@ -108,7 +109,7 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	var err error
 	if body, isBatch := strings.CutPrefix(canonical(raw), BatchPrefix); isBatch {
 		t, err = s.openBatch(raw, body)
-		if err == ErrInvalid {
+		if err == ErrInvalid { // it may come from the server that the data was imported from
 			t, err = s.openOld(ctx, tx, raw, body)
 		}
 	} else {
@@ -128,12 +129,15 @@ const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz
 
 // randomBase62 returns n base-62 characters (5.95 bits each).
 func randomBase62(n int) string {
+	// Bytes from the last multiple of 62 upwards are skipped, because they would favour the first characters.
+	const unbiasedLimit = 256 / 62 * 62
+
 	out := make([]byte, 0, n)
 	var buf [64]byte
 	for len(out) < n {
 		rand.Read(buf[:])
 		for _, b := range buf {
-			if int(b) < 256/62*62 && len(out) < n { // rejection keeps it uniform
+			if int(b) < unbiasedLimit && len(out) < n {
 				out = append(out, alphabet[int(b)%62])
 			}
 		}

@@ -75,7 +75,7 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 	requested := secondsToDuration(cmp.Or(t.Period, roundUpToSeconds(increment), t.TTL))
 	age := now.Sub(t.CreatedAt())
 	limit := secondsToDuration(t.Max)
-	if t.Period == 0 {
+	if t.Period == 0 { // Max limits each renewal of a periodic token, but the whole lifetime of any other
 		limit -= age
 	}
 

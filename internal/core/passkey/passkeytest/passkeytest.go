@@ -97,8 +97,10 @@ func (d *Device) Use(t testing.TB, options map[string]any) string {
 }
 
 func (d *Device) authenticatorData(rpID string, extraFlags protocol.AuthenticatorFlags) []byte {
-	sum := sha256.Sum256([]byte(rpID))
-	return binary.BigEndian.AppendUint32(append(sum[:], byte(protocol.FlagUserPresent|protocol.FlagUserVerified|extraFlags)), d.Count)
+	rpIDHash := sha256.Sum256([]byte(rpID))
+	flags := protocol.FlagUserPresent | protocol.FlagUserVerified | extraFlags
+	data := append(rpIDHash[:], byte(flags))
+	return binary.BigEndian.AppendUint32(data, d.Count)
 }
 
 func (d *Device) clientData(t testing.TB, kind string, options map[string]any) []byte {
