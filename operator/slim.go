@@ -18,8 +18,8 @@ func trimForCache(object any) (any, error) {
 	metadata.SetManagedFields(nil)
 	delete(metadata.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
 
-	metadata.SetLabels(sharedKeys(metadata.GetLabels()))
-	metadata.SetAnnotations(sharedKeys(metadata.GetAnnotations()))
+	metadata.SetLabels(internKeys(metadata.GetLabels()))
+	metadata.SetAnnotations(internKeys(metadata.GetAnnotations()))
 	owners := metadata.GetOwnerReferences()
 	for i := range owners {
 		owners[i].APIVersion = unique.Make(owners[i].APIVersion).Value()
@@ -28,8 +28,8 @@ func trimForCache(object any) (any, error) {
 	return object, nil
 }
 
-// sharedKeys copies pairs with interned keys. An empty map, which takes memory too, becomes nil.
-func sharedKeys(pairs map[string]string) map[string]string {
+// internKeys copies pairs with interned keys. An empty map, which takes memory too, becomes nil.
+func internKeys(pairs map[string]string) map[string]string {
 	if len(pairs) == 0 {
 		return nil
 	}

@@ -23,7 +23,7 @@ func (f Facts) checkAccess(c *Check) {
 		c.Summary = fmt.Sprintf("Nobody has recovery keys. For a root token, set emergency_token_file on node %s, and restart it.",
 			f.Members[i].ID)
 	case f.Keys.Discarded:
-		c.add(f.withoutSeal(), "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
+		c.add(f.noSealSeverity(), "no_way_in", sealsStatus+"  # repair the seal, then:\nvault operator rekey -init -first -target=recovery",
 			"Nobody has recovery keys, and no node has a working seal for emergency_token_file")
 	case f.Keys.MaybeDiscarded:
 		c.add(Unknown, "key_holders_unknown",
@@ -71,7 +71,7 @@ func (f Facts) describeRootGeneration() string {
 		}
 	}
 
-	text := "You can generate a root token with " + f.Keys.shares()
+	text := "You can generate a root token with " + f.Keys.describeShares()
 	active := f.active()
 	switch access := active.access(); {
 	case access == nil || len(access.OpenListeners) == 0:

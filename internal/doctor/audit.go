@@ -7,8 +7,8 @@ import (
 )
 
 func (f Facts) checkAudit(c *Check) {
-	var without []string
-	for _, m := range f.inspected(c) {
+	var unaudited []string
+	for _, m := range f.requireLocalFacts(c) {
 		switch {
 		case m.Sealed:
 			c.addEffect("node_sealed", Unknown, "node_not_checked", f.commands().unseal(m, ""),
@@ -19,18 +19,19 @@ func (f Facts) checkAudit(c *Check) {
 		case !m.Local.AuditChecked:
 			c.add(Unknown, "not_checked", rerun, "Node %s could not test its audit devices", m.ID)
 		case len(m.Local.Audit) == 0:
-			without = append(without, m.ID)
+			unaudited = append(unaudited, m.ID)
 		}
 	}
 
 	f.checkAuditDevices(c)
 
-	if without != nil {
+	if unaudited != nil {
 		reason := "there is no audit device"
 		if f.discardsAudit() {
 			reason = "no audit device keeps its records"
 		}
-		c.add(Warning, "audit_missing", f.adviseAudit(), "Requests are not recorded, because %s on %s", reason, strings.Join(without, ", "))
+		c.add(Warning, "audit_missing", f.adviseAudit(),
+			"Requests are not recorded, because %s on %s", reason, strings.Join(unaudited, ", "))
 	}
 	c.Summary = "Every node can write to an audit device."
 }

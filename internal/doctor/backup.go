@@ -26,10 +26,10 @@ func prefer(all []Schedule, matches func(Schedule) bool) []Schedule {
 
 func (f Facts) checkBackup(c *Check) {
 	offsite := slices.DeleteFunc(slices.Clone(f.Schedules), func(s Schedule) bool { return f.locate(s).placement == inside })
-	good := slices.DeleteFunc(slices.Clone(offsite), func(s Schedule) bool { return !s.isUsable() })
+	usableOffsite := slices.DeleteFunc(slices.Clone(offsite), func(s Schedule) bool { return !s.isUsable() })
 	for _, s := range f.Schedules {
 		severity := Warning
-		if len(good) == 0 || f.isKitSchedule(s) {
+		if len(usableOffsite) == 0 || f.isKitSchedule(s) {
 			severity = Critical
 		}
 		f.checkSchedule(c, s, severity)
@@ -38,11 +38,11 @@ func (f Facts) checkBackup(c *Check) {
 	if len(offsite) == 0 {
 		f.addBackupMissing(c)
 	}
-	if len(good) == 0 {
+	if len(usableOffsite) == 0 {
 		return
 	}
 
-	candidates := prefer(good, func(s Schedule) bool { return s.RestoreBlock == nil })
+	candidates := prefer(usableOffsite, func(s Schedule) bool { return s.RestoreBlock == nil })
 	candidates = prefer(candidates, func(s Schedule) bool { return f.locate(s).placement == outside })
 	best := slices.MaxFunc(candidates, func(a, b Schedule) int { return a.Taken.Compare(b.Taken) })
 
@@ -50,21 +50,21 @@ func (f Facts) checkBackup(c *Check) {
 	if where.placement == unclear {
 		fix := "# If the bucket would survive the loss of every node, confirm that. Otherwise, see docs/operations/backup.md\n" +
 			best.confirmFix()
-		c.add(Warning, "backup_location_unconfirmed", fix, "%s may be inside the cluster. %s", best.place(), where.reason)
+		c.add(Warning, "backup_location_unconfirmed", fix, "%s may be inside the cluster. %s", best.describeBucket(), where.reason)
 	}
 
 	if best.Behind > maxBehind {
 		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s",
 			"Changes have waited %s for an off-site backup", duration(best.Behind))
 	}
-	for _, s := range good {
+	for _, s := range usableOffsite {
 		s.checkDelay(c)
 	}
 	f.checkRestoreBlock(c, best)
 
 	keys := f.restoreKeys()
 	if keys == "" {
-		c.addEffect(f.missingKeyCause(), f.withoutSeal(), "backup_unrestorable", sealsStatus,
+		c.addEffect(f.missingKeyCause(), f.noSealSeverity(), "backup_unrestorable", sealsStatus,
 			"No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
@@ -76,7 +76,7 @@ func (f Facts) addBackupMissing(c *Check) {
 	fix := f.addOffsiteFix()
 	for _, s := range f.Schedules {
 		if s.Bucket != "" {
-			message += fmt.Sprintf(" %s is inside. %s", s.place(), f.locate(s).reason)
+			message += fmt.Sprintf(" %s is inside. %s", s.describeBucket(), f.locate(s).reason)
 			fix += "\n# Or, if that address only forwards to another site: " + s.confirmFix()
 		}
 	}
@@ -105,7 +105,7 @@ func (f Facts) restoreKeys() string {
 		keys = append(keys, fmt.Sprintf("the key of the seal %q", seal.Name))
 	}
 	if f.Keys.SharesUnseal && !f.Keys.Discarded {
-		keys = append(keys, f.Keys.shares())
+		keys = append(keys, f.Keys.describeShares())
 	}
 	return strings.Join(keys, ", or ")
 }
@@ -119,7 +119,7 @@ func (f Facts) missingKeyCause() string {
 	return ""
 }
 
-func (s Schedule) place() string {
+func (s Schedule) describeBucket() string {
 	if host := hostOf(s.Endpoint); host != "" {
 		return fmt.Sprintf("The bucket %q at %s", s.Bucket, host)
 	}
@@ -127,7 +127,7 @@ func (s Schedule) place() string {
 }
 
 func (s Schedule) describe(now time.Time) string {
-	place := s.place()
+	place := s.describeBucket()
 	if age := now.Sub(s.Listed); age >= time.Minute {
 		place += ", last checked " + duration(age) + " ago,"
 	}

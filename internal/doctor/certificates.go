@@ -44,7 +44,7 @@ func (c commands) replaceCertificate(m Member) string {
 			"kubectl create job renew-tls -n {ns} --from=cronjob/" + c.certificateCronJob(m) +
 			"  # the servers load the new certificate by themselves"
 	}
-	return c.choose(m, pod, "scp <CERT_FILE> <KEY_FILE> {node}:<TLS_DIRECTORY>")
+	return c.forPlatform(m, pod, "scp <CERT_FILE> <KEY_FILE> {node}:<TLS_DIRECTORY>")
 }
 
 func (c commands) hasChartCertificate(m Member) bool {
@@ -58,7 +58,7 @@ func (c commands) hasChartCertificate(m Member) bool {
 func (c commands) certificateCronJob(m Member) string {
 	statefulSet := c.recommended
 	if statefulSet == "" {
-		pod := c.choose(m, "{node}", "")
+		pod := c.forPlatform(m, "{node}", "")
 		name, hasOrdinal := strings.CutSuffix(strings.TrimRight(pod, "0123456789"), "-")
 		if !hasOrdinal {
 			return "<TLS_CRONJOB>"

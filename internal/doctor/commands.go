@@ -20,8 +20,8 @@ type commands struct{ namespace, recommended string }
 
 func (f Facts) commands() commands { return commands{f.Namespace, f.Recommended} }
 
-// choose returns the template for a pod or for a machine, whichever the cluster runs on, with {ns} and {node} filled in.
-func (c commands) choose(m Member, pod, machine string) string {
+// forPlatform returns the template for a pod or for a machine, whichever the cluster runs on, with {ns} and {node} filled in.
+func (c commands) forPlatform(m Member, pod, machine string) string {
 	template := machine
 	if c.namespace != "" {
 		template = pod
@@ -44,16 +44,16 @@ func (c commands) nodeName(m Member) string {
 }
 
 func (c commands) start(m Member) string {
-	return c.choose(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom") +
+	return c.forPlatform(m, "kubectl describe pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom") +
 		"  # if its log reports corrupt data: " + damageRunbook
 }
 
 func (c commands) logs(m Member) string {
-	return c.choose(m, "kubectl logs -n {ns} {node}", "ssh {node} sudo journalctl -u strongroom")
+	return c.forPlatform(m, "kubectl logs -n {ns} {node}", "ssh {node} sudo journalctl -u strongroom")
 }
 
 func (c commands) run(m Member, command string) string {
-	return c.choose(m, "kubectl exec -it -n {ns} {node} -- ", "ssh {node} ") + command
+	return c.forPlatform(m, "kubectl exec -it -n {ns} {node} -- ", "ssh {node} ") + command
 }
 
 func (c commands) unseal(m Member, flags string) string {
@@ -64,13 +64,13 @@ func (c commands) unseal(m Member, flags string) string {
 }
 
 func (c commands) upgrade(m Member) string {
-	return c.choose(m, "kubectl delete pod -n {ns} {node}  # after helm upgrade; one pod at a time",
+	return c.forPlatform(m, "kubectl delete pod -n {ns} {node}  # after helm upgrade; one pod at a time",
 		"ssh {node} sudo systemctl restart strongroom  # after installing the new version; one node at a time")
 }
 
 // configure returns a Helm upgrade with flags, or the command for a machine.
 func (c commands) configure(m Member, flags, machine string) string {
-	return c.choose(m, helmUpgrade+flags, machine)
+	return c.forPlatform(m, helmUpgrade+flags, machine)
 }
 
 const helmUpgrade = "helm upgrade <RELEASE> <CHART> -n {ns} --reuse-values "
@@ -82,7 +82,7 @@ func (c commands) addAutoSeal() string {
 		return caution + c.addRecommendedSeal()
 	}
 
-	return caution + c.choose(Member{},
+	return caution + c.forPlatform(Member{},
 		`kubectl create secret generic vault-unseal -n {ns} --from-literal=current_key="$(openssl rand -hex 32)"
 `+helmUpgrade+`--set-json 'server.seals=[{"type":"static","secretName":"vault-unseal","secretKeys":["current_key"],"config":{"current_key_id":"1"}},{"type":"shamir"}]'
 kubectl delete pod -n {ns} <POD>  # each pod in turn; unseal it before you delete the next

@@ -64,10 +64,10 @@ func (f Facts) majorityAgrees() bool {
 // adviseDiffers saves what it can, and brings one more member into the comparison. It restarts no node while another is down.
 func (f Facts) adviseDiffers(differing ...Member) string {
 	cmd := f.commands()
-	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.saveCopies(differing...)
+	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.downloadCopies(differing...)
 
 	down := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Responds })
-	old := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })
+	outdated := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })
 	pending := slices.IndexFunc(f.Members, func(other Member) bool {
 		isCompared := other.Active || other.Data.Equal || other.Data.Differs
 		return other.Voter && !isCompared
@@ -76,8 +76,8 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 	switch {
 	case down >= 0:
 		fix += cmd.logs(f.Members[down]) + "  # then start that node with its data, so that it is compared\n"
-	case old >= 0:
-		fix += "# If the quorum needs this node, the cluster is unavailable during its restart.\n" + cmd.upgrade(f.Members[old]) + "\n"
+	case outdated >= 0:
+		fix += "# If the quorum needs this node, the cluster is unavailable during its restart.\n" + cmd.upgrade(f.Members[outdated]) + "\n"
 	case pending >= 0:
 		fix += cmd.logs(f.Members[pending]) + "  # not compared yet: wait, unless it needs a snapshot or cannot read its data\n"
 	case !f.majorityAgrees():
@@ -135,8 +135,8 @@ func (m Member) savedData() *SavedData {
 	return m.Local.SavedData
 }
 
-// saveCopies returns a line for each member that has saved its data, which downloads its copies.
-func (c commands) saveCopies(members ...Member) (lines string) {
+// downloadCopies returns a line for each member that has saved its data, which downloads its copies.
+func (c commands) downloadCopies(members ...Member) (lines string) {
 	for _, m := range members {
 		if m.savedData() != nil {
 			lines += c.download(m) + "\n"
@@ -155,7 +155,7 @@ func (c commands) remoteWord(s string) string {
 
 // remote starts a command on a node. It uses no terminal, which would corrupt an archive.
 func (c commands) remote(m Member) string {
-	return c.choose(m, "kubectl exec -n {ns} {node} -- ", "ssh -n {node} sudo ")
+	return c.forPlatform(m, "kubectl exec -n {ns} {node} -- ", "ssh -n {node} sudo ")
 }
 
 // download names the archive only once it is whole. The archive has the node's private key.
@@ -181,7 +181,7 @@ func (c commands) deleteCopies(m Member) string {
 }
 
 func (c commands) replace(m Member, dir string) string {
-	return c.choose(m,
+	return c.forPlatform(m,
 		"kubectl delete pvc -n {ns} data-{node} --wait=false &&\n"+
 			"kubectl delete pod -n {ns} {node}  # then unseal the new pod",
 		"vault operator raft remove-peer "+quote(m.ID)+" &&\n"+

@@ -72,7 +72,7 @@ func (c commands) removeEmergencySetting(members []Member) (lines []string) {
 		lines = appendDistinct(lines, c.configure(m, "-f <VALUES_FILE>  # after you remove emergency_token_file from that file",
 			`ssh {node} "sudo sed -i '/^[[:blank:]]*emergency_token_file/d' <CONFIG_FILE>"`))
 
-		restart := c.choose(m, "kubectl delete pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom")
+		restart := c.forPlatform(m, "kubectl delete pod -n {ns} {node}", "ssh {node} sudo systemctl restart strongroom")
 		if c.recommended == "" { // otherwise the upgrade replaces the pods
 			lines = append(lines, restart+"  # then wait until it is unsealed")
 		}

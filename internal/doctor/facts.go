@@ -184,8 +184,8 @@ func Evaluate(f Facts) Report {
 	return r.summarize()
 }
 
-// inspected returns the members that have sent their Local, and adds a finding for each of the others.
-func (f Facts) inspected(c *Check) (members []Member) {
+// requireLocalFacts returns the members that have sent their Local, and adds a finding for each of the others.
+func (f Facts) requireLocalFacts(c *Check) (members []Member) {
 	for _, m := range f.Members {
 		switch {
 		case m.Local != nil:

@@ -7,7 +7,7 @@ import (
 
 func (s Seal) unseals() bool { return s.Enrolled && s.Status == OK }
 
-func (k Keys) shares() string {
+func (k Keys) describeShares() string {
 	if k.Shares == 1 {
 		return "the key share"
 	}
@@ -35,8 +35,8 @@ func (f Facts) findReportedSeal(matches func(Seal) bool) (Seal, bool) {
 	return Seal{}, false
 }
 
-// withoutSeal is the severity of having found no working seal.
-func (f Facts) withoutSeal() Status {
+// noSealSeverity is the severity of having found no working seal.
+func (f Facts) noSealSeverity() Status {
 	if _, checking := f.findSeal(func(s Seal) bool { return s.Status == Unknown }); checking {
 		return Unknown
 	}

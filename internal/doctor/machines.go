@@ -34,7 +34,7 @@ func (f Facts) checkMachines(c *Check, voters int) {
 		}
 	}
 
-	fix := f.commands().choose(Member{},
+	fix := f.commands().forPlatform(Member{},
 		"kubectl get pods -n {ns} -o wide  # then restore the chart's server.affinity, and replace a node: docs/operations/nodes.md",
 		"vault operator raft list-peers  # then replace a node with one on another machine: docs/operations/nodes.md")
 	for _, machine := range slices.Sorted(maps.Keys(byMachine)) {

@@ -7,10 +7,10 @@ import (
 )
 
 func (f Facts) checkNodes(c *Check) {
-	var voters, ready, wanted int
+	var voters, ready, intendedVoters int
 	for _, m := range f.Members {
 		if m.Voter || m.WantsVote {
-			wanted++
+			intendedVoters++
 		}
 		if m.Voter {
 			voters++
@@ -22,11 +22,11 @@ func (f Facts) checkNodes(c *Check) {
 
 	majority := voters/2 + 1
 	tolerance := ready - majority // how many more voters can fail
-	quorum := fmt.Sprintf("%d of %d voters are ready", ready, voters)
+	quorumText := fmt.Sprintf("%d of %d voters are ready", ready, voters)
 	if tolerance < 0 && slices.ContainsFunc(f.Members, Member.hasStorageFault) {
-		quorum += ", and requests may already fail"
+		quorumText += ", and requests may already fail"
 	} else if tolerance < 1 {
-		quorum += ", and another failure may stop the cluster"
+		quorumText += ", and another failure may stop the cluster"
 	}
 
 	f.checkData(c)
@@ -35,12 +35,12 @@ func (f Facts) checkNodes(c *Check) {
 		if m.Voter && tolerance < 1 {
 			severity = Critical
 		}
-		f.checkMember(c, m, severity, quorum)
+		f.checkMember(c, m, severity, quorumText)
 	}
 
 	c.Summary = fmt.Sprintf("All %d nodes are unsealed and caught up, so %d can fail without losing the quorum. %s",
 		len(f.Members), tolerance, f.describeComparison())
-	if wanted < 3 {
+	if intendedVoters < 3 {
 		c.add(Warning, "too_few_nodes", f.adviseMoreNodes(), "The cluster has only %s, so losing a node stops it", plural(voters, "voter"))
 	}
 	if voters >= 3 {
@@ -58,27 +58,27 @@ func (f Facts) adviseMoreNodes() string {
 		return "vault operator raft snapshot save backup.snap  # then restore it to a cluster with raft storage: docs/operations/backup.md"
 	}
 
-	return f.commands().choose(Member{},
+	return f.commands().forPlatform(Member{},
 		helmUpgrade+"--set server.ha.replicas=3  # on a single machine, set 1\n"+
 			"kubectl get pods -n {ns}  # a pending pod needs another machine, and a sealed one needs unsealing",
 		"vault operator raft join -address=<NEW_NODE_ADDRESS> "+quote(f.active().APIAddr))
 }
 
-func (f Facts) checkMember(c *Check, m Member, severity Status, quorum string) {
+func (f Facts) checkMember(c *Check, m Member, severity Status, quorumText string) {
 	cmd := f.commands()
 	switch {
 	case !m.Responds:
-		c.add(severity, "node_unreachable", cmd.start(m), "Node %s is unreachable at %s, so %s", m.ID, m.Address, quorum)
+		c.add(severity, "node_unreachable", cmd.start(m), "Node %s is unreachable at %s, so %s", m.ID, m.Address, quorumText)
 		return
 	case m.Sealed:
-		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorum)
+		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorumText)
 	case m.hasStorageFault():
 		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m),
-			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorum, m.Local.StorageFault)
+			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorumText, m.Local.StorageFault)
 	case m.defect() != "":
-		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorum)
+		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorumText)
 	case m.Autopilot == Warning:
-		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorum)
+		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorumText)
 	case !m.Voter && m.WantsVote:
 		c.add(Warning, "node_not_voter", "vault operator raft autopilot state", "Node %s is not a voter yet", m.ID)
 	case m.Autopilot != OK:

@@ -70,7 +70,7 @@ func (o Outage) Report(now time.Time) Report {
 	}
 	if o.Keys.Threshold > 0 && !o.Keys.Auto {
 		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active",
-			"A power cut needs a person, who unseals the nodes with %s", o.Keys.shares())
+			"A power cut needs a person, who unseals the nodes with %s", o.Keys.describeShares())
 	}
 	for _, s := range o.FailingSeals {
 		power.add(Critical, "seal_unhealthy", "vault status"+address, "The seal %q fails on this node (%s)", s.Name, s.Text)

@@ -233,7 +233,7 @@ func (c commands) reapplyChart() string {
 func (c commands) restartPods(members []Member) string {
 	var standbys, active []string
 	for _, m := range members {
-		name := c.choose(m, "{node}", "")
+		name := c.forPlatform(m, "{node}", "")
 		if name == "<POD>" {
 			name = "the pod of node " + m.ID
 		}

@@ -10,7 +10,7 @@ func (f Facts) checkPower(c *Check) {
 	f.checkPods(c)
 	f = f.withoutPodSymptoms()
 
-	members := f.inspected(c)
+	members := f.requireLocalFacts(c)
 	f.checkSeals(c, members)
 	for _, m := range members {
 		f.checkFiles(c, m)
@@ -26,7 +26,7 @@ func (f Facts) checkPower(c *Check) {
 		c.add(Warning, "seal_change_pending", fix, "A change of seals is waiting for the key holders' approval")
 	}
 	if !f.Keys.Auto {
-		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.shares())
+		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.describeShares())
 	}
 
 	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
@@ -94,12 +94,12 @@ func (f Facts) checkConfiguration(c *Check, members []Member) {
 }
 
 func (c commands) diagnose(m Member) string {
-	return c.run(m, "vault operator diagnose -config="+c.choose(m, "/tmp/storageconfig.hcl", "<CONFIG_FILE>"))
+	return c.run(m, "vault operator diagnose -config="+c.forPlatform(m, "/tmp/storageconfig.hcl", "<CONFIG_FILE>"))
 }
 
 // restartFirst restarts only one of the members, because owners paste a whole fix.
 func (c commands) restartFirst(members []Member) string {
 	m := members[0]
-	restart := c.choose(m, "kubectl delete pod -n {ns} {node}", c.diagnose(m)+"\nssh {node} sudo systemctl restart strongroom")
+	restart := c.forPlatform(m, "kubectl delete pod -n {ns} {node}", c.diagnose(m)+"\nssh {node} sudo systemctl restart strongroom")
 	return restart + "  # once it is unsealed, run the doctor again"
 }

@@ -163,23 +163,23 @@ func (r Report) verdict() string {
 		return "No problems found."
 	}
 
-	findings := map[Status]int{}
-	checks := map[Status]int{}
+	findingCounts := map[Status]int{}
+	checkCounts := map[Status]int{}
 	for _, c := range r.Checks {
-		checks[c.Status]++
+		checkCounts[c.Status]++
 		for _, f := range c.Findings {
-			findings[f.Severity]++
+			findingCounts[f.Severity]++
 		}
 	}
-	if findings[r.Status] == 0 { // a warning has left other checks unknown
-		findings[r.Status] = checks[r.Status]
+	if findingCounts[r.Status] == 0 { // a warning has left other checks unknown
+		findingCounts[r.Status] = checkCounts[r.Status]
 	}
 
 	nouns := map[Status]string{Critical: "critical problem", Unknown: "incomplete check", Warning: "warning"}
 	var parts []string
 	for _, s := range []Status{Critical, Unknown, Warning} {
-		if findings[s] > 0 {
-			parts = append(parts, plural(findings[s], nouns[s]))
+		if findingCounts[s] > 0 {
+			parts = append(parts, plural(findingCounts[s], nouns[s]))
 		}
 	}
 	return "The cluster needs attention: " + strings.Join(parts, ", ") + "."

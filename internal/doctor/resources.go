@@ -27,7 +27,7 @@ func (f Facts) checkResources(c *Check) {
 	}
 	f.checkQuotas(c)
 
-	members := f.inspected(c)
+	members := f.requireLocalFacts(c)
 	for _, m := range members {
 		f.checkRepairs(c, m)
 		for _, d := range m.Local.Disks {

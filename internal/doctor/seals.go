@@ -173,6 +173,6 @@ kubectl exec -it -n {ns} {name}-0 -- ` + applySeals + `
 
 func (c commands) restorePermissions(m Member, dir string) string {
 	chmod := "chmod -R u+rwX " + quote(dir)
-	return c.choose(m, "kubectl exec -n {ns} {node} -- "+chmod+"  # if another user owns the file, run chown on the volume's machine",
+	return c.forPlatform(m, "kubectl exec -n {ns} {node} -- "+chmod+"  # if another user owns the file, run chown on the volume's machine",
 		"sudo chown -R <SERVER_USER> "+quote(dir)+" && sudo "+chmod+"  # on {node}")
 }

@@ -72,8 +72,8 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 // explainCommand returns the CLI command that prints the details.
 // It runs in the role's namespace, so there is none for a request outside it.
 func explainCommand(role Role, request Request) string {
-	home := namespacePrefix(role.Namespace)
-	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, home)
+	roleNamespace := namespacePrefix(role.Namespace)
+	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, roleNamespace)
 	if !inside {
 		return ""
 	}
@@ -83,8 +83,8 @@ func explainCommand(role Role, request Request) string {
 	}
 	mount := shellSafeArgument(strings.Trim(role.Mount, "/"), "MOUNT")
 	line := "vault policy explain -role=auth/" + mount + "/role/" + shellSafeArgument(role.Name, "ROLE")
-	if home != "" {
-		line += " -namespace=" + shellSafeArgument(strings.TrimSuffix(home, "/"), "NAMESPACE")
+	if roleNamespace != "" {
+		line += " -namespace=" + shellSafeArgument(strings.TrimSuffix(roleNamespace, "/"), "NAMESPACE")
 	}
 	return line + " -capability=" + request.Capability + " -api " + shellSafeArgument(path, "PATH")
 }

@@ -30,14 +30,14 @@ func Options(concurrency int) controller.Options {
 type queue struct {
 	rateLimiter
 
-	mu        sync.Mutex
-	idle      []chan struct{} // one for each waiting worker
-	scheduler *scheduler
+	mu          sync.Mutex
+	idleWorkers []chan struct{} // one for each waiting worker
+	scheduler   *scheduler
 	// due wraps scheduler. It holds back requests that are in flight, and reports the workqueue metrics. It is only used under mu.
-	due     *workqueue.Typed[reconcile.Request]
-	retries workqueue.TypedDelayingInterface[reconcile.Request] // only counts workqueue_retries_total, which has no other API
-	delayed map[reconcile.Request]*delay
-	fresh   map[reconcile.Request]*time.Timer // in flight, and not yet slow
+	due        *workqueue.Typed[reconcile.Request]
+	retries    workqueue.TypedDelayingInterface[reconcile.Request] // only counts workqueue_retries_total, which has no other API
+	delayed    map[reconcile.Request]*delay
+	notYetSlow map[reconcile.Request]*time.Timer // in flight, and not yet slow
 }
 
 type delay struct {
@@ -53,7 +53,7 @@ func newQueue(name string, limiter rateLimiter, concurrency int) *queue {
 		rateLimiter: limiter,
 		scheduler:   newScheduler(concurrency),
 		delayed:     map[reconcile.Request]*delay{},
-		fresh:       map[reconcile.Request]*time.Timer{},
+		notYetSlow:  map[reconcile.Request]*time.Timer{},
 	}
 	q.due = workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{Name: name, Queue: q.scheduler})
 	q.retries = workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{
@@ -135,7 +135,7 @@ func (q *queue) GetWithPriority() (request reconcile.Request, priority int, shut
 	defer q.mu.Unlock()
 	for !q.due.ShuttingDown() && !q.canStart() {
 		woken := make(chan struct{})
-		q.idle = append(q.idle, woken)
+		q.idleWorkers = append(q.idleWorkers, woken)
 		q.mu.Unlock()
 		<-woken
 		q.mu.Lock()
@@ -158,35 +158,35 @@ func (q *queue) startSlowTimer(request reconcile.Request) {
 	timer = time.AfterFunc(q.scheduler.slowThreshold(request), func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if q.fresh[request] == timer {
-			delete(q.fresh, request)
+		if q.notYetSlow[request] == timer {
+			delete(q.notYetSlow, request)
 			q.wakeWorker()
 		}
 	})
-	q.fresh[request] = timer
+	q.notYetSlow[request] = timer
 }
 
 // wakeWorker wakes the worker that waited least, if a request can start. The spare workers then never grow their stacks.
 func (q *queue) wakeWorker() {
-	if len(q.idle) == 0 || !q.canStart() {
+	if len(q.idleWorkers) == 0 || !q.canStart() {
 		return
 	}
 
-	last := len(q.idle) - 1
-	close(q.idle[last])
-	q.idle = q.idle[:last]
+	last := len(q.idleWorkers) - 1
+	close(q.idleWorkers[last])
+	q.idleWorkers = q.idleWorkers[:last]
 }
 
 func (q *queue) canStart() bool {
-	return len(q.fresh) < q.scheduler.concurrency && q.scheduler.next() != nil
+	return len(q.notYetSlow) < q.scheduler.concurrency && q.scheduler.next() != nil
 }
 
 func (q *queue) Done(request reconcile.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if timer := q.fresh[request]; timer != nil {
+	if timer := q.notYetSlow[request]; timer != nil {
 		timer.Stop()
-		delete(q.fresh, request)
+		delete(q.notYetSlow, request)
 	}
 
 	q.due.Done(request)
@@ -209,10 +209,10 @@ func (q *queue) ShutDown() {
 
 	q.retries.ShutDown()
 	q.due.ShutDown()
-	for _, woken := range q.idle {
+	for _, woken := range q.idleWorkers {
 		close(woken)
 	}
-	q.idle = nil
+	q.idleWorkers = nil
 }
 
 // ShutDownWithDrain does not drain, because the controller waits for its workers itself.

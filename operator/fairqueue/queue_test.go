@@ -157,7 +157,7 @@ func TestRepeatedAddsMerge(t *testing.T) {
 		if want := []string{"raised 5 0s", "plain 0 0s", "failed 0 1s", "delayed 7 1m0s", "running 9 1h0m0s"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if left := len(q.delayed) + len(q.fresh) + len(q.scheduler.entries) + len(q.scheduler.namespaces); left > 0 {
+		if left := len(q.delayed) + len(q.notYetSlow) + len(q.scheduler.entries) + len(q.scheduler.namespaces); left > 0 {
 			t.Errorf("%d entries remain", left)
 		}
 	})

@@ -41,7 +41,7 @@ func export(ctx context.Context, c *call) error {
 	if err := e.exportPolicies(ctx); err != nil {
 		return err
 	}
-	if err := e.authMethods(ctx); err != nil {
+	if err := e.exportAuthMethods(ctx); err != nil {
 		return err
 	}
 	e.noteNamespaces(ctx)
@@ -225,7 +225,7 @@ func (e *exporter) exportPolicies(ctx context.Context) error {
 	return nil
 }
 
-func (e *exporter) authMethods(ctx context.Context) error {
+func (e *exporter) exportAuthMethods(ctx context.Context) error {
 	mounts, err := e.read(ctx, "sys/auth")
 	if err != nil {
 		return err

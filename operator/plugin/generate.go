@@ -46,8 +46,8 @@ func missingKeys(object *unstructured.Unstructured, source string, data map[stri
 	})
 }
 
-// tryGenerate checks the capabilities that generate needs for a source. It needs none once all keys exist.
-func (w *walk) tryGenerate(ctx context.Context, client *vault.Client, at *account, source, path string) {
+// checkGenerate checks the capabilities that generate needs for a source. It needs none once all keys exist.
+func (w *walk) checkGenerate(ctx context.Context, client *vault.Client, at *account, source, path string) {
 	if generatesKeys := len(missingKeys(w.object, source, nil)) > 0; !generatesKeys {
 		return
 	}

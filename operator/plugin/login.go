@@ -189,7 +189,7 @@ func (w *walk) try(ctx context.Context, at *account) {
 		default:
 			w.says[atPolicy] = fmt.Sprintf("%s on %s: verified", strings.Join(able, ", "), path)
 		}
-		w.tryGenerate(ctx, client, at, name, path)
+		w.checkGenerate(ctx, client, at, name, path)
 	}
 }
 

@@ -22,9 +22,9 @@ type Baseline struct {
 func (o *Object) Baseline(state Values) Baseline {
 	baseline := Baseline{Fields: slices.Sorted(maps.Keys(o.Values))}
 	for _, field := range baseline.Fields {
-		_, secret := o.Secret[field]
+		_, isSecret := o.Secret[field]
 		_, returned := state[field]
-		mayBeHidden := secret || !returned
+		mayBeHidden := isSecret || !returned
 		if mayBeHidden && !o.matches(field, state) {
 			baseline.WriteOnly = append(baseline.WriteOnly, field)
 		}
@@ -45,9 +45,9 @@ func (o *Object) Baseline(state Values) Baseline {
 func (o *Object) Drift(state Values, baseline Baseline) []string {
 	var fields []string
 	for field := range o.Values {
-		createOnly, secret := o.Secret[field]
+		createOnly, isSecret := o.Secret[field]
 		_, returned := state[field]
-		mayBeHidden := secret || !returned
+		mayBeHidden := isSecret || !returned
 		hidden := mayBeHidden && slices.Contains(baseline.WriteOnly, field)
 		if !createOnly && !hidden && !o.matches(field, state) {
 			fields = append(fields, field)
@@ -125,8 +125,8 @@ func (o *Object) canReset(field string) bool {
 }
 
 func (o *Object) fieldChanged(field string, state Values, baseline Baseline) bool {
-	if known, ok := baseline.ServerFields[field]; ok {
-		return known != hashValue(state[field])
+	if baselineHash, ok := baseline.ServerFields[field]; ok {
+		return baselineHash != hashValue(state[field])
 	}
 	return !o.isDefault(field, state[field])
 }

@@ -50,7 +50,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		field := o.currentName(name)
-		if _, twice := o.Values[field]; twice {
+		if _, alreadySet := o.Values[field]; alreadySet {
 			return nil, fmt.Errorf("%s is set twice, under two names for the same parameter: remove one of the two", field)
 		}
 		if !o.acceptsField(field) {
@@ -58,7 +58,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 		}
 
 		o.Values[field] = given[name]
-		if createOnly, secret := spec.Secret[name]; secret {
+		if createOnly, isSecret := spec.Secret[name]; isSecret {
 			o.Secret[field] = createOnly
 		}
 	}

@@ -218,7 +218,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 	var err error
 	run.spec, err = e.Kind.Spec(resource)
 	if err == nil {
-		wait, resting, failure := run.canSkipSync(ctx)
+		wait, resting, failure := run.prepareSync(ctx)
 		if resting {
 			return reconcile.Result{RequeueAfter: wait}, nil
 		}
@@ -231,23 +231,23 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	if run.limits.hidesCause(before) {
-		return reconcile.Result{RequeueAfter: run.limits.retry}, nil
+		return reconcile.Result{RequeueAfter: run.limits.issueDelay}, nil
 	}
 	if problem != nil && !run.outcome.written {
 		problem = &condition.Problem{Reason: problem.Reason, Message: problem.Message + run.describeTargetState(), Cause: problem.Cause}
 	}
 	resource.SyncStatus().LastSyncRequest = resource.GetAnnotations()[v1beta1.SyncNowAnnotation]
-	if err := e.Reporter.Report(ctx, run.before, resource, "Sync", problem, run.outcome.says); err != nil {
+	if err := e.Reporter.Report(ctx, run.before, resource, "Sync", problem, run.outcome.message); err != nil {
 		return reconcile.Result{}, err
 	}
 	e.Consumers.Tell(consumers.Resource{Kind: e.Name, Namespace: request.Namespace, Name: request.Name}, run.outcome.use, consumers.StateOf(resource.SyncStatus()))
 	wait := e.Watcher.Next(request, problem, run.outcome.next)
-	if run.limits.retry > 0 {
-		wait = run.limits.retry
+	if run.limits.issueDelay > 0 {
+		wait = run.limits.issueDelay
 	}
 	if problem == nil {
 		e.Watcher.Took(time.Since(run.started))
-		if run.outcome.exact {
+		if run.outcome.isDeadline {
 			wait = run.outcome.next
 		}
 		e.memory.synced(before, wait, run.known.key) // as it was read: what was edited since is a change

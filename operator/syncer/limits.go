@@ -24,7 +24,7 @@ type revision struct {
 type syncLimits struct {
 	issues, restarts *throttle.Group[revision]
 	revision         revision
-	retry            time.Duration // remaining delay of a throttled issuance, or 0
+	issueDelay       time.Duration // remaining delay of a throttled issuance, or 0
 }
 
 func newSyncLimits(m *memory, resource Object) syncLimits {
@@ -33,8 +33,8 @@ func newSyncLimits(m *memory, resource Object) syncLimits {
 
 // issue implements Held.Issue. A failed request is not counted, because package pace delays its retry.
 func (l *syncLimits) issue(request func() error) error {
-	l.retry = l.issues.Delay(l.revision)
-	if l.retry > 0 {
+	l.issueDelay = l.issues.Delay(l.revision)
+	if l.issueDelay > 0 {
 		return condition.Problemf(v1beta1.ReasonThrottled,
 			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. "+
 				"Check the credentials' TTL, compare the operator's clock with the server's, "+
@@ -53,7 +53,7 @@ func (l *syncLimits) issue(request func() error) error {
 func (l *syncLimits) hidesCause(stored Object) bool {
 	status := stored.SyncStatus()
 	causes := []string{v1beta1.ReasonTemplateError, v1beta1.ReasonTargetRefused, v1beta1.ReasonInvalidSpec, v1beta1.ReasonNotFound}
-	throttled := l.retry > 0
+	throttled := l.issueDelay > 0
 	syncRequested := status.LastSyncRequest != stored.GetAnnotations()[v1beta1.SyncNowAnnotation]
 	return throttled && slices.Contains(causes, status.Status.Status) && !syncRequested
 }

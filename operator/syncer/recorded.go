@@ -58,7 +58,7 @@ func (r *syncRun) intend(ctx context.Context, namespaces ...string) error {
 	if !news {
 		return nil
 	}
-	return r.store(ctx)
+	return r.storeStatus(ctx)
 }
 
 // dropFormer deletes what the resource filled under other names, here and where copies are, once the new is there. What

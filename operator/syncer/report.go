@@ -54,7 +54,7 @@ func (r *syncRun) recordContent(content *Content, resourceVersion string, step t
 	status := r.resource.SyncStatus()
 	changed := step != target.Keep || status.SecretVersion != content.Version
 	Synced(status, changed, r.outcome.next)
-	if r.outcome.lacking == nil {
+	if r.outcome.copyErr == nil {
 		status.SyncedGeneration = r.resource.GetGeneration()
 	}
 
@@ -79,15 +79,15 @@ func (r *syncRun) describeTargetState() string {
 	switch {
 	case status.TargetResourceVersion == "" || want.DataOnly:
 		return ""
-	case r.known.asked && live == nil && r.known.held == nil:
+	case r.known.fetched && live == nil && r.known.cached == nil:
 		return fmt.Sprintf("; %s was deleted and will be recreated when this problem is fixed", want.Called())
-	case r.known.asked && live != nil:
+	case r.known.fetched && live != nil:
 		if !target.Owned(live, r.resource.GetUID()) {
 			return ""
 		}
 		version = live.ResourceVersion
-	case r.known.held != nil && target.Owned(r.known.held, r.resource.GetUID()):
-		version = r.known.held.ResourceVersion
+	case r.known.cached != nil && target.Owned(r.known.cached, r.resource.GetUID()):
+		version = r.known.cached.ResourceVersion
 	default:
 		return ""
 	}

@@ -39,7 +39,7 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	// Watching different keys does not count as a change of data.
 	formerSelection, _, _ := strings.Cut(status.RestartedMAC, ":")
 	selection, _, _ := strings.Cut(mark.MAC, ":")
-	sameMACKey := !r.known.drawn
+	sameMACKey := !r.known.keyIsNew
 	if formerSelection != selection || !restart.Due(status, mark, sameMACKey) {
 		recordRestarted(status, mark)
 		return nil

@@ -36,35 +36,35 @@ type syncRun struct {
 
 // knownTarget is the target's state before the write.
 type knownTarget struct {
-	held   *metav1.PartialObjectMetadata // from the cache
-	live   *target.Live                  // from the API server; valid if asked
-	asked  bool
-	key    target.Key // for the target's MAC
-	drawn  bool       // key was generated in this run
-	salted bool       // the data has salts derived from key
+	cached   *metav1.PartialObjectMetadata // from the cache
+	live     *target.Live                  // from the API server; valid if fetched
+	fetched  bool
+	key      target.Key // for the target's MAC
+	keyIsNew bool       // key was generated in this run
+	salted   bool       // the data has salts derived from key
 }
 
 // syncOutcome is a run's result, apart from its error.
 type syncOutcome struct {
-	use     *consumers.Use
-	says    string        // status message on success
-	written bool          // the target is up to date, even if the run fails
-	lacking error         // why some copies are not up to date
-	next    time.Duration // delay until the next sync
-	exact   bool          // next is a deadline, not a polling interval
+	use        *consumers.Use
+	message    string        // status message on success
+	written    bool          // the target is up to date, even if the run fails
+	copyErr    error         // why some copies are not up to date
+	next       time.Duration // delay until the next sync
+	isDeadline bool          // next is a deadline, not a polling interval
 }
 
 func (o *syncOutcome) setDeadline(after time.Duration) {
 	o.next = after
-	o.exact = true
+	o.isDeadline = true
 }
 
-// canSkipSync reports whether the sync can be skipped, and for how long.
-func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, skip bool, err error) {
+// prepareSync loads the cached target and the default interval. It reports whether the sync can be skipped, and for how long.
+func (r *syncRun) prepareSync(ctx context.Context) (wait time.Duration, skip bool, err error) {
 	r.edited = specChanged(r.resource)
 	r.outcome.next = r.spec.interval(false)
 
-	r.known.held, err = r.Targets.Metadata(ctx, r.spec.Want)
+	r.known.cached, err = r.Targets.Metadata(ctx, r.spec.Want)
 	if err != nil {
 		return 0, false, err
 	}
@@ -72,7 +72,7 @@ func (r *syncRun) canSkipSync(ctx context.Context) (wait time.Duration, skip boo
 		return 0, false, nil
 	}
 
-	wait, skip = r.memory.rest(r.resource, r.spec, r.known.held)
+	wait, skip = r.memory.rest(r.resource, r.spec, r.known.cached)
 	return wait, skip, nil
 }
 
@@ -88,7 +88,7 @@ func specChanged(resource Object) bool {
 
 // liveTarget reads the target from the API server, once.
 func (r *syncRun) liveTarget(ctx context.Context) (*target.Live, error) {
-	if r.known.asked {
+	if r.known.fetched {
 		return r.known.live, nil
 	}
 
@@ -96,7 +96,7 @@ func (r *syncRun) liveTarget(ctx context.Context) (*target.Live, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.known.live, r.known.asked = live, true
+	r.known.live, r.known.fetched = live, true
 	return live, nil
 }
 
@@ -121,7 +121,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 		Intact:   intact,
 		Live:     r.writableTarget,
 		Existing: r.liveTarget,
-		Store:    r.store,
+		Store:    r.storeStatus,
 		Issue:    r.limits.issue,
 		SaltKey:  r.known.saltKey(r.spec.Want.Owner),
 	})
@@ -152,7 +152,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if _, isProblem := condition.As(copyErr); copyErr != nil && !isProblem {
 		return copyErr
 	}
-	r.outcome.lacking = copyErr
+	r.outcome.copyErr = copyErr
 
 	if err := r.dropFormer(ctx); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 
 	r.reportRepair(step)
 	r.recordContent(content, version, step)
-	r.outcome.says = r.spec.Want.Called() + " holds " + content.Says
+	r.outcome.message = r.spec.Want.Called() + " holds " + content.Says
 
 	if err := r.restartWorkloads(ctx, content); err != nil {
 		return err
@@ -229,7 +229,7 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 	}
 	if len(r.known.key) == 0 {
 		r.known.key = target.NewKey()
-		r.known.drawn = true
+		r.known.keyIsNew = true
 	}
 
 	if r.spec.Finalize && !r.isDryRun() {
@@ -240,12 +240,12 @@ func (r *syncRun) checkPreconditions(ctx context.Context) error {
 
 // inspectTarget checks that the resource may write its target, and loads the target's MAC key, if any.
 func (r *syncRun) inspectTarget(ctx context.Context) error {
-	if r.known.held != nil {
-		if err := target.Conflict(r.known.held, r.spec.Want); err != nil {
-			r.known.live, r.known.asked = nil, true // keep another owner's object out of the status message
+	if r.known.cached != nil {
+		if err := target.Conflict(r.known.cached, r.spec.Want); err != nil {
+			r.known.live, r.known.fetched = nil, true // keep another owner's object out of the status message
 			return err
 		}
-		r.known.key = target.KeyOf(r.known.held)
+		r.known.key = target.KeyOf(r.known.cached)
 		return nil
 	}
 
@@ -274,7 +274,7 @@ func (r *syncRun) targetUnchanged(ctx context.Context) (bool, error) {
 	if r.edited || status.TargetResourceVersion == "" {
 		return false, nil
 	}
-	if r.known.held != nil && r.known.held.ResourceVersion == status.TargetResourceVersion {
+	if r.known.cached != nil && r.known.cached.ResourceVersion == status.TargetResourceVersion {
 		return true, nil
 	}
 
@@ -288,8 +288,8 @@ func (r *syncRun) targetUnchanged(ctx context.Context) (bool, error) {
 	return r.known.key.MAC(live.Data) == status.SecretMAC, nil
 }
 
-// store writes the status in the middle of a sync. It patches a copy, because the response may have a newer spec.
-func (r *syncRun) store(ctx context.Context) error {
+// storeStatus writes the status in the middle of a sync. It patches a copy, because the response may have a newer spec.
+func (r *syncRun) storeStatus(ctx context.Context) error {
 	sent, sentOK := r.resource.DeepCopyObject().(Object)
 	before, beforeOK := r.resource.DeepCopyObject().(Object)
 	if !sentOK || !beforeOK {
@@ -333,7 +333,7 @@ func (r *syncRun) cachedTargetIsCurrent(content *Content) bool {
 	if r.edited || status.TargetResourceVersion == "" {
 		return false
 	}
-	if r.known.held == nil || r.known.held.ResourceVersion != status.TargetResourceVersion {
+	if r.known.cached == nil || r.known.cached.ResourceVersion != status.TargetResourceVersion {
 		return false
 	}
 
@@ -346,7 +346,7 @@ func (r *syncRun) cachedTargetIsCurrent(content *Content) bool {
 // write updates the target, and returns its resourceVersion and the step taken.
 func (r *syncRun) write(ctx context.Context, content *Content) (string, target.Step, error) {
 	if r.cachedTargetIsCurrent(content) {
-		return r.known.held.ResourceVersion, target.Keep, nil
+		return r.known.cached.ResourceVersion, target.Keep, nil
 	}
 
 	live, err := r.liveTarget(ctx)

@@ -38,13 +38,13 @@ type stopwatch interface {
 
 // budget tracks the resource limits of one Render.
 type budget struct {
-	cpu     stopwatch
-	turns   int
-	calls   int
-	nesting int
-	written int
-	made    int
-	memory  memoryAccount
+	cpu         stopwatch
+	iterations  int
+	calls       int
+	nesting     int
+	written     int
+	copiedBytes int
+	memory      memoryAccount
 
 	slot      chan struct{} // largeRender
 	holdsSlot bool
@@ -71,8 +71,8 @@ func (b *budget) chargeTime() error {
 func (b *budget) chargeStep() (string, error) { return "", b.chargeTime() }
 
 func (b *budget) chargeIteration() (string, error) {
-	b.turns++
-	if b.turns > maxTurns {
+	b.iterations++
+	if b.iterations > maxTurns {
 		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
 	}
 	return b.chargeStep()
@@ -96,14 +96,14 @@ func (b *budget) chargeNesting(levels int) (string, error) {
 
 // instrumentTemplate instruments a template to charge its calls, iterations and actions to the budget.
 func instrumentTemplate(root *parse.ListNode) error {
-	err := guardList(root, 0, parseBudgetCall(tickName), parseBudgetCall(stepName))
+	err := instrumentList(root, 0, parseBudgetCall(tickName), parseBudgetCall(stepName))
 	root.Nodes = append([]parse.Node{parseBudgetCall(callName)}, root.Nodes...)
 	return err
 }
 
-// guardList inserts step before each action of list, and tick at the start of each loop body, recursively.
+// instrumentList inserts step before each action of list, and tick at the start of each loop body, recursively.
 // A {{template}} action gets calls that track its nesting instead of step.
-func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
+func instrumentList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	if list == nil {
 		return nil
 	}
@@ -134,7 +134,7 @@ func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 		}
 
 		for _, body := range []*parse.ListNode{branch.List, branch.ElseList} {
-			if err := guardList(body, inner, tick, step); err != nil {
+			if err := instrumentList(body, inner, tick, step); err != nil {
 				return err
 			}
 		}

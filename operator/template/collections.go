@@ -202,7 +202,7 @@ var errTooLarge = fmt.Errorf("the lists and maps that the templates create excee
 
 // pay takes what an element of a list or map costs: its text, and the place for it.
 func (b *budget) pay(text string) error {
-	if b.made += len(text) + 16; b.made > maxMade {
+	if b.copiedBytes += len(text) + 16; b.copiedBytes > maxMade {
 		return errTooLarge
 	}
 	return nil
@@ -215,7 +215,7 @@ func (b *budget) clone(v any, depth int) (any, error) {
 	}
 	switch v := v.(type) {
 	case map[string]any:
-		b.made += mapBytes
+		b.copiedBytes += mapBytes
 		copied := make(map[string]any, len(v))
 		for key, element := range v {
 			c, err := b.clone(element, depth-1)

@@ -34,19 +34,19 @@ func Reads() Policy { return Policy{Quiet: 100 * time.Millisecond, Burst: 20, Ma
 // Limiter applies a Policy to one action. It is not safe for concurrent use.
 type Limiter struct {
 	Policy
-	last    time.Time // of the previous action; zero: there was none
-	asked   time.Time // of the first request since then; zero: there was none
-	strikes int       // early repeats that quiet periods have not cancelled
+	last        time.Time // of the previous action; zero: there was none
+	requestedAt time.Time // of the first request since then; zero: there was none
+	strikes     int       // early repeats that quiet periods have not cancelled
 }
 
 // Delay requests the action, and returns how long it must wait. If the result is 0, perform the action and call Record.
 func (l *Limiter) Delay() time.Duration {
 	now := time.Now()
-	if l.asked.IsZero() {
-		l.asked = now
+	if l.requestedAt.IsZero() {
+		l.requestedAt = now
 	}
 
-	if !l.inQuietPeriod() || l.strikes < l.Burst {
+	if !l.isEarlyRepeat() || l.strikes < l.Burst {
 		return 0
 	}
 	return max(0, l.last.Add(l.minInterval()).Sub(now))
@@ -63,25 +63,27 @@ func (l *Limiter) Wait(ctx context.Context) bool {
 // Record notes that the action happened.
 func (l *Limiter) Record() {
 	now := time.Now()
-	if l.asked.IsZero() {
-		l.asked = now
+	if l.requestedAt.IsZero() {
+		l.requestedAt = now
 	}
 
 	switch {
 	case l.idle():
 		l.strikes = 0
-	case !l.inQuietPeriod(): // each whole quiet period cancels one strike
-		quietPeriods := int(l.asked.Sub(l.last) / l.Quiet)
+	case !l.isEarlyRepeat(): // each whole quiet period cancels one strike
+		quietPeriods := int(l.requestedAt.Sub(l.last) / l.Quiet)
 		l.strikes = max(0, l.strikes-quietPeriods)
 	case l.strikes < l.Burst || l.minInterval() < l.Max: // strikes stop growing once the delay has reached Max
 		l.strikes++
 	}
 
 	l.last = now
-	l.asked = time.Time{}
+	l.requestedAt = time.Time{}
 }
 
-func (l *Limiter) inQuietPeriod() bool { return !l.last.IsZero() && l.asked.Sub(l.last) < l.Quiet }
+func (l *Limiter) isEarlyRepeat() bool {
+	return !l.last.IsZero() && l.requestedAt.Sub(l.last) < l.Quiet
+}
 
 // minInterval is the minimum interval between actions after the burst.
 func (l *Limiter) minInterval() time.Duration {

@@ -18,46 +18,46 @@ import (
 
 // checkDestination refuses to send another namespace's headers and params to a server that the tenant chose, because
 // they may contain credentials. A VaultAuthGlobal with neither its own nor a default connection leaves that choice open.
-func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth, all settled, server vaultclient.Server) error {
-	inherits := !maps.Equal(all.spec.Headers, auth.Spec.Headers) || !maps.Equal(all.spec.Params, auth.Spec.Params)
+func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth, merged settled, server vaultclient.Server) error {
+	inherits := !maps.Equal(merged.spec.Headers, auth.Spec.Headers) || !maps.Equal(merged.spec.Params, auth.Spec.Params)
 	if !inherits {
 		return nil
 	}
 
-	// A namespace that may use the VaultAuthGlobal without being in its allowedNamespaces is trusted to choose the server.
-	for _, chooser := range []string{auth.Namespace, all.connection.Namespace} {
-		if r.Permits(nil, all.global.Namespace, chooser) {
+	// The VaultAuthGlobal's own namespace and the operator's are trusted to choose the server.
+	for _, chooser := range []string{auth.Namespace, merged.connection.Namespace} {
+		if r.Permits(nil, merged.global.Namespace, chooser) {
 			return nil
 		}
 	}
 
-	name := types.NamespacedName{Namespace: cmp.Or(r.OperatorNamespace, all.global.Namespace), Name: defaultName}
-	if all.globalConnectionRef != "" {
-		name = Ref(all.global.Namespace, all.globalConnectionRef)
+	intendedName := types.NamespacedName{Namespace: cmp.Or(r.OperatorNamespace, merged.global.Namespace), Name: defaultName}
+	if merged.globalConnectionRef != "" {
+		intendedName = Ref(merged.global.Namespace, merged.globalConnectionRef)
 	}
-	if name == all.connection {
+	if intendedName == merged.connection {
 		return nil
 	}
 
 	intended := &v1beta1.VaultConnection{}
-	found, err := r.get(ctx, name, intended)
+	found, err := r.get(ctx, intendedName, intended)
 	if err != nil {
 		return err
 	}
 
-	if !found && all.globalConnectionRef == "" {
+	if !found && merged.globalConnectionRef == "" {
 		return nil
 	}
 	if !found {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"the headers and params of VaultAuthGlobal %s are only for VaultConnection %s: "+
-				"create it in a namespace that the operator watches", all.global, name)
+				"create it in a namespace that the operator watches", merged.global, intendedName)
 	}
 
 	trusted, err := r.Connections.Server(ctx, intended)
 	if problem, ok := condition.As(err); ok {
 		return condition.Problemf(problem.Reason, "the headers and params of VaultAuthGlobal %s need a valid VaultConnection %s: %s",
-			all.global, name, problem.Message)
+			merged.global, intendedName, problem.Message)
 	}
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (r Resolver) checkDestination(ctx context.Context, auth *v1beta1.VaultAuth,
 		"the headers and params of VaultAuthGlobal %s are only for the server of VaultConnection %s, "+
 			"but VaultConnection %s differs in %s: "+
 			"make them match, or remove vaultConnectionRef or mergeStrategy from VaultAuth %s/%s",
-		all.global, name, all.connection, field, auth.Namespace, auth.Name)
+		merged.global, intendedName, merged.connection, field, auth.Namespace, auth.Name)
 }
 
 // conflictingField names the setting that lets chosen reach a server that trusted would not, or returns "".

@@ -27,12 +27,12 @@ type Former struct {
 type loginRequester struct{ namespace, ref, account string }
 
 type formerEntry struct {
-	login vaultclient.Login
-	asked time.Time
+	login      vaultclient.Login
+	resolvedAt time.Time
 }
 
 // recordResolution records the latest resolution of a VaultAuth. It forgets a login that the namespace may no longer use.
-func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, err error) {
+func (f *Former) recordResolution(requester loginRequester, login vaultclient.Login, err error) {
 	if f == nil {
 		return
 	}
@@ -41,7 +41,7 @@ func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, er
 	defer f.mu.Unlock()
 
 	if condition.Is(err, v1beta1.ReasonNamespaceNotAllowed) {
-		delete(f.logins, of)
+		delete(f.logins, requester)
 	}
 	if err != nil {
 		return
@@ -54,19 +54,19 @@ func (f *Former) recordResolution(of loginRequester, login vaultclient.Login, er
 	if time.Since(f.swept) > formerFor {
 		f.swept = time.Now()
 		for other, known := range f.logins {
-			if time.Since(known.asked) > formerFor {
+			if time.Since(known.resolvedAt) > formerFor {
 				delete(f.logins, other)
 			}
 		}
 	}
 
-	f.logins[of] = formerEntry{login, time.Now()}
+	f.logins[requester] = formerEntry{login, time.Now()}
 }
 
-func (f *Former) get(of loginRequester) (vaultclient.Login, bool) {
+func (f *Former) get(requester loginRequester) (vaultclient.Login, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	known, ok := f.logins[of]
+	known, ok := f.logins[requester]
 	return known.login, ok
 }
 
@@ -106,7 +106,7 @@ func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object c
 		return false
 	}
 
-	all, err := r.settle(ctx, auth)
+	merged, err := r.settle(ctx, auth)
 	if err != nil {
 		return false
 	}
@@ -116,9 +116,9 @@ func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object c
 	case *v1beta1.VaultAuth:
 		return key == name
 	case *v1beta1.VaultAuthGlobal:
-		return key == all.global
+		return key == merged.global
 	case *v1beta1.VaultConnection:
-		return key == all.connection
+		return key == merged.connection
 	}
 	return false
 }

@@ -12,7 +12,7 @@ const besideEvery = time.Minute
 // would be lost with it, also those of others who share it: it is replaced only if that helps. What was made in vain is
 // revoked. It returns denial where nothing is tried.
 func (p *Pool) beside(ctx context.Context, old *session, work func(context.Context, *Client) error, denial error) error {
-	if !p.sessions.allowExtraLogin(old) {
+	if !p.sessions.claimExtraLogin(old) {
 		p.explainer.explain(ctx, p.client(old), denial, false) // prefer the last explanation: old may have outdated policies
 		return denial
 	}

@@ -33,17 +33,17 @@ type accountKey struct{}
 
 // budgets tracks the responses that each Kubernetes namespace has in memory.
 type budgets struct {
-	mu         sync.Mutex
-	namespaces map[string]*namespaceBudget
-	large      int           // namespaces with large accounts
-	freed      chan struct{} // closed and replaced when an account is released
+	mu              sync.Mutex
+	namespaces      map[string]*namespaceBudget
+	largeNamespaces int           // namespaces with large accounts
+	freed           chan struct{} // closed and replaced when an account is released
 }
 
 type namespaceBudget struct {
-	accounts int
-	cost     int
-	exempt   *account // may exceed maxNamespaceCost, so that one reconciliation always makes progress
-	large    int      // accounts above largeCost
+	accounts      int
+	cost          int
+	exempt        *account // may exceed maxNamespaceCost, so that one reconciliation always makes progress
+	largeAccounts int      // accounts above largeCost
 }
 
 // account is charged for the responses of one context. The mutex of budgets guards it.
@@ -94,15 +94,15 @@ func (p *Pool) WithBudget(ctx context.Context, namespace string) (limited contex
 
 // countLarge changes the number of large accounts in n.
 func (b *budgets) countLarge(n *namespaceBudget, delta int) {
-	wasLarge := n.large > 0
-	n.large += delta
-	isLarge := n.large > 0
+	wasLarge := n.largeAccounts > 0
+	n.largeAccounts += delta
+	isLarge := n.largeAccounts > 0
 
 	switch {
 	case isLarge && !wasLarge:
-		b.large++
+		b.largeNamespaces++
 	case wasLarge && !isLarge:
-		b.large--
+		b.largeNamespaces--
 	}
 }
 
@@ -147,8 +147,8 @@ func (a *account) tryCharge(cost int) (freed <-chan struct{}, err error) {
 
 	n := a.namespace
 	becomesLarge := n != nil && a.cost <= largeCost && total > largeCost
-	addsLargeNamespace := becomesLarge && n.large == 0
-	if addsLargeNamespace && a.budgets.large >= maxLargeNamespaces {
+	addsLargeNamespace := becomesLarge && n.largeAccounts == 0
+	if addsLargeNamespace && a.budgets.largeNamespaces >= maxLargeNamespaces {
 		return a.budgets.freed, nil
 	}
 

@@ -116,7 +116,7 @@ func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *
 		}
 		var refused *Refused
 		again := attempt == 0 && errors.As(err, &refused) && refused.Status == http.StatusForbidden &&
-			(refused.BadToken() || time.Since(s.born) >= reloginAfter)
+			(refused.BadToken() || time.Since(s.created) >= reloginAfter)
 		if again && login.Leases && !refused.BadToken() {
 			p.sessions.release(s, false)
 			return p.breakers.suspect(ctx, login.Server, p.beside(ctx, s, work, err))
@@ -143,7 +143,15 @@ func (p *Pool) DoWithNewToken(ctx context.Context, login Login, work func(contex
 }
 
 func (p *Pool) client(s *session) *Client {
-	return &Client{vault: s.client, login: s.login, id: s.id, reads: p.reads, accessor: s.accessor, full: s.full, limitedUses: s.limitedUses}
+	return &Client{
+		vault:       s.client,
+		login:       s.login,
+		id:          s.id,
+		reads:       p.reads,
+		accessor:    s.accessor,
+		full:        s.initialTTL,
+		limitedUses: s.limitedUses,
+	}
 }
 
 // Check makes sure that the login works.
@@ -156,7 +164,7 @@ func (p *Pool) Logins() int { return p.sessions.loginCount() }
 
 // OnReplaced calls told when a login was made anew, whose leases end with the former one. It must return at once, and
 // be set before the pool is used.
-func (p *Pool) OnReplaced(told func(LoginKey)) { p.sessions.replaced = told }
+func (p *Pool) OnReplaced(told func(LoginKey)) { p.sessions.onReplaced = told }
 
 // Watch calls opened when a server goes out, and closed when it is back. Both must return at once. It is to be called
 // before the pool is used.
@@ -207,7 +215,7 @@ func (p *Pool) end() {
 		defer close(over)
 		p.sweep(true)
 		p.sweeps.Wait()
-		p.sessions.flying.Wait()
+		p.sessions.inFlight.Wait()
 		p.sessions.uses.Wait() // their last users log out, and the process may end after this
 	}()
 	select {
@@ -226,7 +234,7 @@ func (p *Pool) renewHeld(ctx context.Context) {
 		}
 		renewals.Go(func() {
 			if p.Check(ctx, s.login) != nil { // as any use does; who holds it hears of a failure by itself
-				p.sessions.dropEnded(s)
+				p.sessions.dropExpired(s)
 			}
 		})
 	}

@@ -19,23 +19,23 @@ const (
 	logoutTimeout = 5 * time.Second
 )
 
-// session is one login. sessionCache.mu guards every field except client, login, id, accessor, state, born and limitedUses.
+// session is one login. sessionCache.mu guards every field except client, login, id, accessor, state, created and limitedUses.
 type session struct {
-	client    *vault.Client
-	login     Login
-	id        string // identifies the token; not secret
-	accessor  string
-	state     seenState
-	born      time.Time
-	renewed   time.Time     // born, until the first renewal
-	ttl       time.Duration // since renewed
-	full      time.Duration // the first ttl
-	renewable bool
-	used      time.Time
-	users     int
-	tried     time.Time // when allowExtraLogin last allowed a second login
-	worked    bool      // a request with its token has succeeded
-	retired   bool      // removed from held; logged out when its last user releases it
+	client         *vault.Client
+	login          Login
+	id             string // identifies the token; not secret
+	accessor       string
+	state          seenState
+	created        time.Time
+	renewed        time.Time     // created, until the first renewal
+	ttl            time.Duration // since renewed
+	initialTTL     time.Duration // the first ttl
+	renewable      bool
+	used           time.Time
+	users          int
+	lastExtraLogin time.Time // when claimExtraLogin last allowed a second login
+	worked         bool      // a request with its token has succeeded
+	retired        bool      // removed from byKey; logged out when its last user releases it
 
 	limitedUses bool // the token has num_uses
 }
@@ -46,28 +46,28 @@ func (s *session) needsRenewal() bool { return time.Since(s.renewed) >= s.ttl*2/
 // sessionCache caches at most one session for each LoginKey.
 type sessionCache struct {
 	authenticator authenticator
-	replaced      func(LoginKey) // called when a session is replaced or expires; may be nil
+	onReplaced    func(LoginKey) // called when a session is replaced or expires; may be nil
 	limits        *throttle.Group[LoginKey]
 
-	flights singleflight.Group // logins and renewals
-	flying  sync.WaitGroup     // counts flights; none starts once closed
-	uses    sync.WaitGroup     // counts uses, including the final logout; none starts once closed
+	flights  singleflight.Group // logins and renewals
+	inFlight sync.WaitGroup     // counts flights; none starts once closed
+	uses     sync.WaitGroup     // counts uses, including the final logout; none starts once closed
 
 	mu     sync.Mutex
 	closed bool
-	held   map[LoginKey]*session
+	byKey  map[LoginKey]*session
 	logins int
 }
 
 func newSessionCache(with authenticator) *sessionCache {
-	return &sessionCache{authenticator: with, limits: throttle.NewGroup[LoginKey](throttle.Logins()), held: make(map[LoginKey]*session)}
+	return &sessionCache{authenticator: with, limits: throttle.NewGroup[LoginKey](throttle.Logins()), byKey: make(map[LoginKey]*session)}
 }
 
 // acquire returns a session for login, which the caller must release.
 func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	for {
-		s, err := ss.current(key)
+		s, err := ss.acquireCached(key)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +79,7 @@ func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, err
 			if registered := ss.registerFlight(); !registered {
 				return nil, context.Canceled
 			}
-			defer ss.flying.Done()
+			defer ss.inFlight.Done()
 
 			// Detach from the first caller's context, so that its cancellation does not fail the other callers.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*login.timeout())
@@ -98,14 +98,14 @@ func (ss *sessionCache) acquire(ctx context.Context, login Login) (*session, err
 	}
 }
 
-// registerFlight registers a flight, unless ss is closed. If it returns true, the caller must call flying.Done.
+// registerFlight registers a flight, unless ss is closed. If it returns true, the caller must call inFlight.Done.
 func (ss *sessionCache) registerFlight() bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.closed {
 		return false
 	}
-	ss.flying.Add(1)
+	ss.inFlight.Add(1)
 	return true
 }
 
@@ -116,14 +116,14 @@ func (ss *sessionCache) close() {
 }
 
 // acquireCached returns the session under key if it needs no refresh, or nil. The caller must release it.
-func (ss *sessionCache) current(key LoginKey) (*session, error) {
+func (ss *sessionCache) acquireCached(key LoginKey) (*session, error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.closed {
 		return nil, context.Canceled
 	}
 
-	s := ss.held[key]
+	s := ss.byKey[key]
 	if s == nil || s.needsRenewal() {
 		return nil, nil
 	}
@@ -137,7 +137,7 @@ func (ss *sessionCache) current(key LoginKey) (*session, error) {
 // refresh renews the session under key, or logs in.
 func (ss *sessionCache) refresh(ctx context.Context, key LoginKey, login Login) error {
 	ss.mu.Lock()
-	old := ss.held[key]
+	old := ss.byKey[key]
 	ss.mu.Unlock()
 
 	if old != nil {
@@ -154,7 +154,7 @@ func (ss *sessionCache) refresh(ctx context.Context, key LoginKey, login Login) 
 	return nil
 }
 
-// open logs in, and returns a session that is not in held yet. It throttles every login except those of Pool.DoWithNewToken.
+// open logs in, and returns a session that is not in byKey yet. It throttles every login except those of Pool.DoWithNewToken.
 func (ss *sessionCache) open(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
@@ -180,11 +180,11 @@ func (ss *sessionCache) open(ctx context.Context, login Login) (*session, error)
 func (ss *sessionCache) replace(fresh *session) {
 	key := fresh.login.Key()
 	ss.mu.Lock()
-	former := ss.held[key]
+	former := ss.byKey[key]
 	if ss.closed {
 		former = fresh // nobody may use it after close
 	} else {
-		ss.held[key] = fresh
+		ss.byKey[key] = fresh
 	}
 	ss.mu.Unlock()
 
@@ -192,8 +192,8 @@ func (ss *sessionCache) replace(fresh *session) {
 		return
 	}
 	ss.retire(former)
-	if ss.replaced != nil {
-		ss.replaced(key)
+	if ss.onReplaced != nil {
+		ss.onReplaced(key)
 	}
 }
 
@@ -201,7 +201,7 @@ func (ss *sessionCache) replace(fresh *session) {
 func (ss *sessionCache) dueForRenewal() (due []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	for _, s := range ss.held {
+	for _, s := range ss.byKey {
 		isNeeded := s.users > 0 || s.login.Leases
 		if isNeeded && s.needsRenewal() {
 			due = append(due, s)
@@ -210,19 +210,19 @@ func (ss *sessionCache) dueForRenewal() (due []*session) {
 	return due
 }
 
-// dropEnded removes an unused session whose token, and so its leases, have expired. Otherwise its renewal would be retried forever. The
+// dropExpired removes an unused session whose token, and so its leases, have expired. Otherwise its renewal would be retried forever. The
 // leases' owners are notified, and request new ones.
-func (ss *sessionCache) dropEnded(s *session) {
+func (ss *sessionCache) dropExpired(s *session) {
 	key := s.login.Key()
 	ss.mu.Lock()
-	ended := s.users == 0 && ss.held[key] == s && time.Since(s.renewed) >= s.ttl
-	if ended {
-		delete(ss.held, key)
+	expired := s.users == 0 && ss.byKey[key] == s && time.Since(s.renewed) >= s.ttl
+	if expired {
+		delete(ss.byKey, key)
 	}
 	ss.mu.Unlock()
 
-	if ended && ss.replaced != nil {
-		ss.replaced(key)
+	if expired && ss.onReplaced != nil {
+		ss.onReplaced(key)
 	}
 }
 
@@ -244,7 +244,7 @@ func (ss *sessionCache) renew(ctx context.Context, s *session) bool {
 	defer ss.mu.Unlock()
 	s.renewed = time.Now()
 	s.ttl = throttle.Seconds(secret.Auth.LeaseDuration)
-	return s.ttl >= s.full/2
+	return s.ttl >= s.initialTTL/2
 }
 
 func (ss *sessionCache) markWorked(s *session) {
@@ -261,11 +261,11 @@ func (ss *sessionCache) release(s *session, denied bool) {
 
 	ss.mu.Lock()
 	s.users--
-	if denied && ss.held[key] == s {
-		delete(ss.held, key)
+	if denied && ss.byKey[key] == s {
+		delete(ss.byKey, key)
 		s.retired = true
 	}
-	isDropped := s.retired && ss.held[key] == nil // and not replaced
+	isDropped := s.retired && ss.byKey[key] == nil // and not replaced
 	if isDropped && s.worked {
 		s.worked = false // each token resets the throttle only once
 		ss.limits.Reset(key)
@@ -278,7 +278,7 @@ func (ss *sessionCache) release(s *session, denied bool) {
 	}
 }
 
-// retire marks a session that was removed from held, and logs it out if it is unused.
+// retire marks a session that was removed from byKey, and logs it out if it is unused.
 func (ss *sessionCache) retire(s *session) {
 	ss.mu.Lock()
 	s.retired = true
@@ -294,7 +294,7 @@ func (ss *sessionCache) retire(s *session) {
 func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	maps.DeleteFunc(ss.held, func(_ LoginKey, s *session) bool {
+	maps.DeleteFunc(ss.byKey, func(_ LoginKey, s *session) bool {
 		isIdle := s.users <= 0 && !s.login.Leases && time.Since(s.used) >= idleSession
 		if !all && !isIdle {
 			return false
@@ -309,21 +309,21 @@ func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 	return unused
 }
 
-// allowExtraLogin allows one extra login for s per besideEvery, and records the attempt.
-func (ss *sessionCache) allowExtraLogin(s *session) bool {
+// claimExtraLogin allows one extra login for s per besideEvery, and records the attempt.
+func (ss *sessionCache) claimExtraLogin(s *session) bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	if time.Since(s.tried) < besideEvery {
+	if time.Since(s.lastExtraLogin) < besideEvery {
 		return false
 	}
-	s.tried = time.Now()
+	s.lastExtraLogin = time.Now()
 	return true
 }
 
 func (ss *sessionCache) count() int {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	return len(ss.held)
+	return len(ss.byKey)
 }
 
 // loginCount returns the number of successful logins so far.

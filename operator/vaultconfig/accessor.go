@@ -26,9 +26,9 @@ func (s *syncRun) resolveAccessors(ctx context.Context) error {
 		return nil
 	}
 
-	table := s.server
-	table.path = "sys/auth"
-	mounts, err := table.read(ctx)
+	authTable := s.server
+	authTable.path = "sys/auth"
+	mounts, err := authTable.read(ctx)
 	if err != nil {
 		return err
 	}

@@ -74,12 +74,12 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 // acceptHandover returns rivals without the owners that wait in handOver for this resource. Only a login that could delete the path itself
 // may prevent its deletion.
 func (s *syncRun) acceptHandover(ctx context.Context, rivals []claimant) ([]claimant, error) {
-	waits := func(other claimant) bool {
+	awaitsHandover := func(other claimant) bool {
 		isOtherTenant := other.GetNamespace() != s.object.GetNamespace()
 		isDeletingRule := isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule
 		return isOtherTenant && isDeletingRule && sameAddress(s.status.Claim.Address, claimOf(other).Address)
 	}
-	i := slices.IndexFunc(rivals, waits)
+	i := slices.IndexFunc(rivals, awaitsHandover)
 	if i < 0 {
 		return rivals, nil
 	}
@@ -96,5 +96,5 @@ func (s *syncRun) acceptHandover(ctx context.Context, rivals []claimant) ([]clai
 			`%s is deleting %s. To adopt the path instead, role %q needs the capability "delete" on it`,
 			rivals[i], s.want.Path, s.server.login.Role)
 	}
-	return slices.DeleteFunc(rivals, waits), nil
+	return slices.DeleteFunc(rivals, awaitsHandover), nil
 }

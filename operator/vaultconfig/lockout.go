@@ -26,7 +26,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 	name := s.Auths.AuthName(namespace, s.spec.VaultAuthRef).String()
 	needed, err := loginProbe{s.Pool, own, readTarget}.dependsOn(ctx, key)
 	if err != nil {
-		return name, checkFailed(err, name, "")
+		return name, wrapProbeError(err, name, "")
 	}
 	if needed {
 		return name, nil
@@ -49,7 +49,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 		needed, err := loginProbe{s.Pool, login, readTarget}.dependsOn(ctx, key)
 		if err != nil {
 			// Replace the reason, or canRetry would attribute it to the resource's own login.
-			return name, checkFailed(err, name, v1beta1.ReasonLoginFailed)
+			return name, wrapProbeError(err, name, v1beta1.ReasonLoginFailed)
 		}
 		if needed {
 			return name, nil
@@ -58,8 +58,8 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 	return "", nil
 }
 
-// checkFailed adds context to a problem, and replaces its reason if one is given. Other errors pass unchanged.
-func checkFailed(err error, auth, reason string) error {
+// wrapProbeError adds context to a problem, and replaces its reason if one is given. Other errors pass unchanged.
+func wrapProbeError(err error, auth, reason string) error {
 	problem, ok := condition.As(err)
 	if !ok {
 		return err
@@ -107,16 +107,16 @@ type readFunc func(context.Context) (serverconfig.Values, error)
 
 // dependsOn reports whether deleting the path with this claim key could break the login, or reduce its permissions.
 func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
-	home := claimKey(&v1beta1.PathClaim{Namespace: p.login.Namespace})
+	loginNamespace := claimKey(&v1beta1.PathClaim{Namespace: p.login.Namespace})
 	parent, child, isNamespace := strings.Cut(key, "sys/namespaces/")
-	if isNamespace && strings.HasPrefix(home, parent+child+"/") {
+	if isNamespace && strings.HasPrefix(loginNamespace, parent+child+"/") {
 		return true, nil // the login's namespace, or one above it
 	}
 
-	path, inHome := strings.CutPrefix(key, home)
+	path, inLoginNamespace := strings.CutPrefix(key, loginNamespace)
 	mount := strings.ToLower(p.mount())
 	switch {
-	case !inHome:
+	case !inLoginNamespace:
 		return false, nil
 	case path == "sys/"+mount, isAtOrBelow(path, mount+"/config"):
 		return true, nil
@@ -128,7 +128,7 @@ func (p loginProbe) dependsOn(ctx context.Context, key string) (bool, error) {
 		isTarget := func(name string) bool { return strings.EqualFold(serverconfig.PolicyPrefix+name, path) }
 		return slices.ContainsFunc(policies, isTarget), err
 	case strings.HasPrefix(path, "identity/entity"), strings.HasPrefix(path, "identity/group"):
-		return p.hasIdentity(ctx)
+		return p.targetIsOwnIdentity(ctx)
 	}
 	return false, nil
 }
@@ -178,8 +178,8 @@ func (p loginProbe) policies(ctx context.Context) ([]string, error) {
 	return stringsIn(token["policies"], token["identity_policies"], next["policies"], next["token_policies"]), err
 }
 
-// hasIdentity reports whether the target is the login's entity, one of its groups, or an alias of either.
-func (p loginProbe) hasIdentity(ctx context.Context) (bool, error) {
+// targetIsOwnIdentity reports whether the target is the login's entity, one of its groups, or an alias of either.
+func (p loginProbe) targetIsOwnIdentity(ctx context.Context) (bool, error) {
 	token, err := p.token(ctx, p.pool.Do)
 	if err != nil {
 		return false, err

@@ -103,15 +103,15 @@ func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path st
 // tenant's path.
 func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) error {
 	old := s.status.Claim
-	unmoved := old != nil && samePath(old, claim) && sameServer(old, claim)
+	sameTarget := old != nil && samePath(old, claim) && sameServer(old, claim)
 	_, reachable := s.server.relativePath()
-	if unmoved && !old.Authorized && !reachable {
+	if sameTarget && !old.Authorized && !reachable {
 		// An earlier release stored this claim, although the login cannot reach the namespace.
 		s.status.Claim = nil
 		s.status.Applied = nil
 	}
 
-	owned := unmoved && old.Owned
+	owned := sameTarget && old.Owned
 	alreadyChecked := owned && old.Authorized && old.Address == claim.Address
 	if !alreadyChecked {
 		ownedAtAddress := owned && sameAddress(old.Address, claim.Address)
@@ -122,12 +122,12 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 	claim.Authorized = true
 
 	switch {
-	case unmoved:
+	case sameTarget:
 		claim.Owned = old.Owned
 		claim.AccessRule = old.AccessRule
 	case old != nil && old.Owned:
 		if isDryRun(s.object) {
-			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
+			return s.dryRunProblem("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
 		}
 		s.recordEvent(corev1.EventTypeWarning, "ReleaseFailed",
 			"%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace",
@@ -224,8 +224,8 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 			return nil
 		}
 
-		failed, ok := s.failedRepairs.Load(client.ObjectKeyFromObject(s.object))
-		repairFailedBefore := ok && failed == fingerprint(object, state, drift)
+		failedFingerprint, ok := s.failedRepairs.Load(client.ObjectKeyFromObject(s.object))
+		repairFailedBefore := ok && failedFingerprint == fingerprint(object, state, drift)
 		if repairFailedBefore && !forced {
 			return s.driftProblem(drift)
 		}
@@ -237,9 +237,9 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	}
 	switch {
 	case isDryRun(s.object) && exists:
-		return s.dryRun("overwrite " + s.want.Path)
+		return s.dryRunProblem("overwrite " + s.want.Path)
 	case isDryRun(s.object):
-		return s.dryRun("create " + s.want.Path)
+		return s.dryRunProblem("create " + s.want.Path)
 	}
 
 	adopted := exists && !s.status.Claim.Owned
@@ -344,7 +344,7 @@ func (s *syncRun) driftProblem(fields []string) error {
 		s.want.Path, strings.Join(fields, ", "), s.want.Path)
 }
 
-func (s *syncRun) dryRun(change string) error {
+func (s *syncRun) dryRunProblem(change string) error {
 	return condition.Problemf(v1beta1.ReasonDryRun, "the operator would %s: remove the annotation %s to apply the change",
 		change, v1beta1.DryRunAnnotation)
 }

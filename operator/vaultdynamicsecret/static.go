@@ -54,9 +54,9 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 	path string, response *vault.Secret, held syncer.Held) (*syncer.Content, error) {
 	meta := rotation(true, response.Data)
 	readAt := time.Now()
-	next := overdueInterval
+	untilRotation := overdueInterval
 	if meta.TTL > 0 {
-		next = throttle.Seconds(meta.TTL) + time.Second // the server counts whole seconds
+		untilRotation = throttle.Seconds(meta.TTL) + time.Second // the server counts whole seconds
 	}
 
 	earlier, err := deliveredRotation(ctx, vds, path, held)
@@ -77,7 +77,7 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 		Data:      data,
 		Path:      path,
 		Says:      "the credentials of " + path,
-		Rotation:  next,
+		Rotation:  untilRotation,
 		Login:     login,
 		Namespace: vds.Spec.Namespace,
 		Paths:     []string{path},

@@ -98,21 +98,21 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 
 // continuesHistory reports whether the latest version descends from the one that last supplied the key to the target. If so, a different
 // value is a deliberate change, not the result of a restore or a recreated secret.
-func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, key string, read map[int64]*source.Version) (bool, error) {
+func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, key string, cache map[int64]*source.Version) (bool, error) {
 	record := g.statusEntry(s, key)
 	if record == nil || record.Version > s.latest.Number {
 		return false, nil
 	}
 
-	if read[record.Version] == nil {
+	if cache[record.Version] == nil {
 		version, err := g.Source.ReadVersion(ctx, g.login, s.kv, record.Version)
 		if err != nil {
 			return false, err
 		}
-		read[record.Version] = version
+		cache[record.Version] = version
 	}
 
-	recorded := read[record.Version]
+	recorded := cache[record.Version]
 	isDropped := recorded.Number == 0 // by max_versions
 	return isDropped || recorded.Created == record.CreatedTime, nil
 }
@@ -133,9 +133,9 @@ func (g *generator) checkTarget(ctx context.Context) error {
 
 	owned := target.Owned(live, g.vs.UID)
 	for _, s := range g.secrets {
-		read := map[int64]*source.Version{s.latest.Number: s.latest}
+		cache := map[int64]*source.Version{s.latest.Number: s.latest}
 		for _, key := range s.keys() {
-			continues, err := g.continuesHistory(ctx, s, key, read)
+			continues, err := g.continuesHistory(ctx, s, key, cache)
 			if err != nil {
 				return err
 			}
@@ -156,14 +156,14 @@ func (g *generator) checkTarget(ctx context.Context) error {
 }
 
 func (g *generator) conflictError(s *generatedSecret, key string, lost []string) error {
-	holds := fmt.Sprintf("%s may hold a password that is still in use (keys: %.200s)", g.targetName(), strings.Join(lost, ", "))
+	warning := fmt.Sprintf("%s may hold a password that is still in use (keys: %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
 		return generationError(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value",
-			holds, writeCommand(s.latest, key), g.targetName())
+			warning, writeCommand(s.latest, key), g.targetName())
 	}
 	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. "+
 		"Either write that password to the server with %s, or delete %s to accept the server's value",
-		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
+		warning, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 
 // lostKeys returns the target's keys that may hold another value for a generated key, and that the sync would change or remove. To trace
@@ -185,7 +185,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 	}
 
 	var lost []string
-	same := false // some key shows that the target has the same password as the server
+	hasServerPassword := false // some key shows that the target has the same password as the server
 	for _, name := range slices.Sorted(maps.Keys(live.Data)) {
 		current := live.Data[name]
 		if len(current) == 0 {
@@ -203,7 +203,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 		matchesDirectly := isPassword && !isUnrelated
 		matchesRendered := usesPassword && probe.data != nil && bytes.Equal(current, next)
 		if matchesDirectly || matchesRendered {
-			same = true
+			hasServerPassword = true
 			continue
 		}
 
@@ -214,7 +214,7 @@ func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string
 		}
 	}
 
-	if same {
+	if hasServerPassword {
 		return nil, nil
 	}
 	return lost, nil

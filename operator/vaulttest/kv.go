@@ -91,8 +91,8 @@ func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 	defer k.mu.Unlock()
 
 	mount, version := k.mountOf(path)
-	known := mount != "" && slices.ContainsFunc(bearer.role.Paths, func(p string) bool { return strings.HasPrefix(p, mount) })
-	if !known {
+	isVisible := mount != "" && slices.ContainsFunc(bearer.role.Paths, func(p string) bool { return strings.HasPrefix(p, mount) })
+	if !isVisible {
 		refuse(w, http.StatusForbidden, fmt.Sprintf("preflight capability check returned 403: "+
 			"check the spelling and the token's policies, because it can see no mount at %q", path+"/"))
 		return
@@ -107,7 +107,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	mount, kv := k.mountOf(path)
+	mount, kvVersion := k.mountOf(path)
 	switch {
 	case !bearer.allowsPath(path):
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")
@@ -118,7 +118,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	}
 
 	name := path
-	if kv == 2 {
+	if kvVersion == 2 {
 		name = mount + strings.TrimPrefix(strings.TrimPrefix(path, mount), "data/")
 	}
 	versions := k.secrets[name]
@@ -128,7 +128,7 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	}
 
 	last := versions[len(versions)-1]
-	if kv == 1 {
+	if kvVersion == 1 {
 		answer(w, http.StatusOK, map[string]any{"data": last.data})
 		return
 	}
@@ -152,9 +152,9 @@ func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	mount, kv := k.mountOf(path)
+	mount, kvVersion := k.mountOf(path)
 	folder := strings.TrimPrefix(path, mount)
-	if kv == 2 {
+	if kvVersion == 2 {
 		folder = strings.TrimPrefix(folder, "metadata/")
 	}
 	prefix := mount + strings.Trim(folder, "/")

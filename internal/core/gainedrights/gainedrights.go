@@ -109,15 +109,15 @@ func (c Route) isDecidedBy(rule policy.Rule, acl *policy.ACL) bool {
 	for _, candidate := range []string{name, name + "/" + unusedName} {
 		deciding := acl.DecidingRule(engine.Create, c.folder+candidate)
 		ruleDecides := deciding != nil && deciding.Path == pattern
-		if c.creates(candidate) && ruleDecides && deciding.Allows(engine.Create) != deciding.Allows(engine.Update) {
+		if c.canCreate(candidate) && ruleDecides && deciding.Allows(engine.Create) != deciding.Allows(engine.Update) {
 			return true
 		}
 	}
 	return false
 }
 
-// creates reports whether a write to name, which is below the folder, can create an object.
-func (c Route) creates(name string) bool {
+// canCreate reports whether a write to name, which is below the folder, can create an object.
+func (c Route) canCreate(name string) bool {
 	folder := "/" + c.folder
 	switch {
 	case name == "":

@@ -57,19 +57,19 @@ func (x index) aliasesAt(ctx context.Context, tx *storage.Tx, key string) (owner
 // indexAlias writes the keys of a. The caller has checked that no other alias has its name.
 func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner string) error {
 	key, legacy := x.loginKey(a.Accessor, a.Name), x.legacyLoginKey(a.Accessor, a.Name)
-	holder, held, err := x.aliasesAt(ctx, tx, legacy)
+	legacyOwner, legacyAliases, err := x.aliasesAt(ctx, tx, legacy)
 	if err != nil {
 		return err
 	}
 
 	switch {
 	case key == legacy: // an earlier release may have stored "mira " under this key alone
-		for _, other := range held {
+		for _, other := range legacyAliases {
 			if !SameAlias(other.Name, a.Name) {
-				tx.Put(x.loginKey(other.Accessor, other.Name), []byte(holder))
+				tx.Put(x.loginKey(other.Accessor, other.Name), []byte(legacyOwner))
 			}
 		}
-	case holder == "": // earlier releases need this key after a rollback
+	case legacyOwner == "": // earlier releases need this key after a rollback
 		tx.Put(legacy, []byte(owner))
 	}
 
@@ -81,14 +81,14 @@ func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner st
 // unindexAlias deletes the keys of a. It keeps a legacy key that another alias uses.
 func (x index) unindexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner string) error {
 	legacy := x.legacyLoginKey(a.Accessor, a.Name)
-	holder, held, err := x.aliasesAt(ctx, tx, legacy)
+	legacyOwner, legacyAliases, err := x.aliasesAt(ctx, tx, legacy)
 	if err != nil {
 		return err
 	}
 
 	// An imported entity can have several aliases in one mount.
 	needsLegacyKey := func(other Alias) bool { return other.ID != a.ID && x.loginKey(other.Accessor, other.Name) == legacy }
-	if holder == owner && !slices.ContainsFunc(held, needsLegacyKey) {
+	if legacyOwner == owner && !slices.ContainsFunc(legacyAliases, needsLegacyKey) {
 		tx.Delete(legacy)
 	}
 

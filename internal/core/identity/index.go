@@ -55,8 +55,8 @@ func (x index) readID(ctx context.Context, tx *storage.Tx, key string) (string, 
 	return id, err
 }
 
-func (x index) list(ctx context.Context, tx *storage.Tx, by string) ([]string, error) {
-	return tx.View(x.prefix+by).List(ctx, "", "", 0)
+func (x index) list(ctx context.Context, tx *storage.Tx, subPrefix string) ([]string, error) {
+	return tx.View(x.prefix+subPrefix).List(ctx, "", "", 0)
 }
 
 // listNames returns the sorted names of all records. name maps an ID to its name.

@@ -102,7 +102,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 		for more := true; more; {
 			var n int
 			err := storage.Retry(ctx, func() (err error) {
-				n, more, err = identities.sweep(ctx, store, group)
+				n, more, err = identities.sweepBatch(ctx, store, group)
 				return err
 			})
 			if err != nil {
@@ -115,7 +115,7 @@ func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 }
 
 // sweepBatch removes n members from a deleted group. The last batch also takes the group off the queue.
-func (s *Store) sweep(ctx context.Context, store storage.Store, group string) (n int, more bool, err error) {
+func (s *Store) sweepBatch(ctx context.Context, store storage.Store, group string) (n int, more bool, err error) {
 	const batch = 200
 	tx := storage.Begin(store)
 	prefix := s.members.key(group, "")

@@ -37,14 +37,14 @@ type PrefixRequest struct {
 
 // QueueRevocation records a PrefixRequest. It replaces an earlier one for the same prefix.
 func (b *Book) QueueRevocation(tx *storage.Tx, prefix string) {
-	tx.Put(b.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
+	tx.Put(b.prefixRequestKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
 }
 
-func (b *Book) laterKey(prefix string) string { return laterPrefix + b.ns + "/" + prefix }
+func (b *Book) prefixRequestKey(prefix string) string { return laterPrefix + b.ns + "/" + prefix }
 
 // PrefixRequest returns what QueueRevocation has recorded for prefix.
 func (b *Book) PrefixRequest(ctx context.Context, store storage.Reader, prefix string) (PrefixRequest, error) {
-	e, err := store.Get(ctx, b.laterKey(prefix))
+	e, err := store.Get(ctx, b.prefixRequestKey(prefix))
 	p := PrefixRequest{Version: e.Version}
 	if nanos, err := strconv.ParseInt(string(e.Value), 10, 64); err == nil {
 		p.Time = time.Unix(0, nanos)

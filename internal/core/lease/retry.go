@@ -51,18 +51,18 @@ func (b *Book) RecordFailure(tx *storage.Tx, l *Lease, cause error) error {
 		tx.Put(b.stuckKey(l.ID), nil)
 	}
 
-	backoffEnd := l.recordFailure(cause)
+	backoffEnd := l.expireWithError(cause)
 	return b.put(tx, l, min(latest, backoffEnd))
 }
 
 // RequestFailed records that a client's request to revoke l has failed. That neither advances the backoff nor postpones the next attempt.
 func (b *Book) RequestFailed(tx *storage.Tx, l *Lease, cause error) error {
-	backoffEnd := l.recordFailure(cause)
+	backoffEnd := l.expireWithError(cause)
 	return b.put(tx, l, min(l.Due, backoffEnd))
 }
 
-// recordFailure expires l, stores the error, and returns the time at which its backoff ends.
-func (l *Lease) recordFailure(cause error) int64 {
+// expireWithError expires l, stores the error, and returns the time at which its backoff ends.
+func (l *Lease) expireWithError(cause error) int64 {
 	now := time.Now()
 	l.expire(now)
 

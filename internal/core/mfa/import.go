@@ -11,12 +11,12 @@ import (
 // CheckSupported returns an error if codes cannot be verified with these settings. It is more lenient than Validate, because imported
 // methods may have settings that other servers allow.
 func (m *TOTPConfig) CheckSupported() error {
-	_, known := algorithms[m.Algorithm]
+	_, knownAlgorithm := algorithms[m.Algorithm]
 	validDigits := m.Digits == 6 || m.Digits == 8
 	validSkew := m.Skew == 0 || m.Skew == 1
 	validKeySize := m.KeySize >= 1 && m.KeySize <= 1024
 	validQRSize := m.QRSize >= 0 && m.QRSize <= 4096
-	if !known || m.Period < 1 || !validDigits || !validSkew || !validKeySize || !validQRSize || m.MaxAttempts < 1 {
+	if !knownAlgorithm || m.Period < 1 || !validDigits || !validSkew || !validKeySize || !validQRSize || m.MaxAttempts < 1 {
 		return engine.Invalidf("its TOTP settings are not supported")
 	}
 	return nil

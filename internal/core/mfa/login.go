@@ -164,15 +164,15 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 // if the codes were sent in the login request itself. After an error, the caller must discard the transaction.
 func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
-	passed := map[string]bool{}
-	for _, n := range constraints {
-		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
+	passedMethods := map[string]bool{}
+	for _, constraint := range constraints {
+		if slices.ContainsFunc(constraint.Options, func(o Option) bool { return passedMethods[o.ID] }) {
 			continue
 		}
 
 		// The list starts with the constraints that an existing factor can satisfy, so they are verified before any enrolment completes.
-		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
-		id, err := satisfy(n, codes, func(m Method, code string) error {
+		requester := enroller{login: true, constraints: constraints, proved: len(passedMethods) > 0}
+		id, err := satisfy(constraint, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {
 				return g.verifyLoginPasskey(ctx, p, m, code, pending, requester)
 			}
@@ -181,7 +181,7 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 		if err != nil {
 			return err
 		}
-		passed[id] = true
+		passedMethods[id] = true
 	}
 	return nil
 }

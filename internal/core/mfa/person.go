@@ -153,8 +153,8 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	for _, m := range methods {
 		holders := 0
 		for _, e := range slices.Concat([]*identity.Entity{p.Entity}, from) {
-			other := Person{p.Tx, p.Namespaces, e}
-			f, err := other.factor(ctx, m)
+			person := Person{p.Tx, p.Namespaces, e}
+			f, err := person.factor(ctx, m)
 			if err != nil {
 				return err
 			}
@@ -164,7 +164,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 
 			holders++
 			if holders > 1 {
-				other.Reset(m)
+				person.Reset(m)
 				continue
 			}
 

@@ -24,7 +24,7 @@ func (f *Flattener) Filter(key string, value []byte) (out []byte, keep bool, err
 		if err != nil {
 			return nil, false, err
 		}
-		out, err = json.Marshal(t.whole())
+		out, err = json.Marshal(t.asEntry())
 		return out, err == nil, err
 	}
 	return value, true, nil

@@ -71,7 +71,7 @@ func (f *Forest) update(ctx context.Context, store storage.Store) (*Tree, error)
 		}
 
 		// Retry if Key has changed, because a compaction may have deleted the log meanwhile.
-		if now, versionErr := store.Version(ctx, Key); versionErr != nil || now == e.Version {
+		if currentVersion, versionErr := store.Version(ctx, Key); versionErr != nil || currentVersion == e.Version {
 			return nil, err
 		}
 	}
@@ -109,25 +109,25 @@ func (f *Forest) Flatten(ctx context.Context, store storage.Store) error {
 // FlattenNow stores the tree as a single value. Disallow the log first. It writes even if there is no log,
 // so that a change in flight conflicts instead of starting one.
 func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
-	retry := false
+	triedCommit := false
 	return storage.Retry(ctx, func() error {
 		tx := storage.Begin(store)
 		t, err := f.Load(ctx, tx)
 		if err != nil {
 			return err
 		}
-		if retry && t.log.Length == 0 { // the write that won has the same effect
+		if triedCommit && t.log.Length == 0 { // the write that won has the same effect
 			return nil
 		}
 
 		if t.log.Length == 0 {
 			tx.MarkRoutine()
 		}
-		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.whole())); err != nil {
+		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.asEntry())); err != nil {
 			return err
 		}
 
-		retry = true
+		triedCommit = true
 		return tx.Commit(ctx)
 	})
 }

@@ -112,8 +112,8 @@ func (t *Tree) apply(changes ...entry) *Tree {
 	return next
 }
 
-// whole returns t as one entry. It includes the root only if that is locked.
-func (t *Tree) whole() entry {
+// asEntry returns t as one entry. It includes the root only if that is locked.
+func (t *Tree) asEntry() entry {
 	var e entry
 	if t.root.Locked {
 		e.Namespaces = append(e.Namespaces, *t.root)
@@ -140,7 +140,7 @@ func (t *Tree) save(ctx context.Context, tx *storage.Tx, change entry) error {
 		if err := deleteLog(ctx, tx); err != nil {
 			return err
 		}
-		change = t.apply(change).whole()
+		change = t.apply(change).asEntry()
 		at = position{}
 	}
 

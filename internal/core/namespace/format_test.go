@@ -128,7 +128,7 @@ func TestReadersFollowChanges(t *testing.T) {
 	f := newFixture(t, "n", 300)
 	readers := map[int]*Forest{1: NewForest(nil), 7: NewForest(nil), 61: NewForest(nil)}
 	want := map[string]Namespace{}
-	for _, n := range f.read(f.active).whole().Namespaces {
+	for _, n := range f.read(f.active).asEntry().Namespaces {
 		want[n.ID] = n
 	}
 	for i := range 250 {
@@ -142,7 +142,7 @@ func TestReadersFollowChanges(t *testing.T) {
 		}
 		want[n.ID], change.Namespaces = n, []Namespace{n}
 		old := f.read(readers[1])
-		before := old.whole()
+		before := old.asEntry()
 		f.change(func(tree *Tree, tx *storage.Tx) error { return tree.save(t.Context(), tx, change) })
 		f.wantLog(f.allowLog)
 		for every, reader := range readers {
@@ -156,7 +156,7 @@ func TestReadersFollowChanges(t *testing.T) {
 				}
 			}
 		}
-		if !reflect.DeepEqual(old.whole(), before) {
+		if !reflect.DeepEqual(old.asEntry(), before) {
 			t.Fatalf("change %d modified an older tree", i)
 		}
 	}

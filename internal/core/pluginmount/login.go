@@ -146,8 +146,8 @@ func (b *backend) role(ctx context.Context, req *engine.Request, path string) st
 		data = resp.Data
 	}
 
-	var named map[string]any
-	_ = json.Unmarshal([]byte(data), &named) // without a role, no role's quota applies
-	role, _ := named["role"].(string)
+	var fields map[string]any
+	_ = json.Unmarshal([]byte(data), &fields) // without a role, no role's quota applies
+	role, _ := fields["role"].(string)
 	return role
 }

@@ -31,8 +31,8 @@ func (h *Host) Run(ctx context.Context) {
 
 // runRound stops the plugins of removed mounts, and starts the periodic work of all others.
 func (h *Host) runRound(ctx context.Context) error {
-	known, _ := h.selectInstances(selectAll)
-	for _, r := range known {
+	instances, _ := h.selectInstances(selectAll)
+	for _, r := range instances {
 		if _, err := h.currentMount(ctx, r.place); errors.Is(err, errDisabled) {
 			h.Drop(r.uuid)
 		}
@@ -42,7 +42,7 @@ func (h *Host) runRound(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(ids) == 0 && len(known) == 0 { // most servers have no plugins, and may have many namespaces
+	if len(ids) == 0 && len(instances) == 0 { // most servers have no plugins, and may have many namespaces
 		return nil
 	}
 
@@ -58,19 +58,19 @@ func (h *Host) runRound(ctx context.Context) error {
 		}
 		for _, e := range table.Entries {
 			if e.Plugin != nil {
-				go h.instance(place{n.ID, e.UUID}, pluginID(e)).periodic()
+				go h.instance(place{n.ID, e.UUID}, pluginID(e)).runPeriodic()
 			}
 		}
 	}
 	return nil
 }
 
-// periodic sends the rollback operation, unless the last one is still running.
-func (r *mountInstance) periodic() {
-	if claimed := r.working.CompareAndSwap(false, true); !claimed {
+// runPeriodic sends the rollback operation, unless the last one is still running.
+func (r *mountInstance) runPeriodic() {
+	if claimed := r.rollingBack.CompareAndSwap(false, true); !claimed {
 		return
 	}
-	defer r.working.Store(false)
+	defer r.rollingBack.Store(false)
 
 	path, err := r.rollback("{}")
 	if wasSent := path != ""; wasSent && err != nil { // withPlugin has logged a failed start

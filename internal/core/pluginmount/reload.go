@@ -54,7 +54,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 	var errs []error
 	for _, r := range backends { // a database plugin starts with its next call
 		if err := r.start(ctx); err == nil {
-			go r.periodic()
+			go r.runPeriodic()
 		} else if !errors.Is(err, errDisabled) {
 			errs = append(errs, fmt.Errorf("%s: %w", r.id, err))
 		}

@@ -189,7 +189,7 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 		return nil
 	}
 
-	member := func(name string) (value string) {
+	stringField := func(name string) (value string) {
 		_ = json.Unmarshal(data[name], &value) // all of them are optional
 		return value
 	}
@@ -199,20 +199,20 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 		"http_www_authenticate":  "Www-Authenticate",
 	}
 	for from, to := range headerNames {
-		if value := member(from); value != "" {
+		if value := stringField(from); value != "" {
 			header.Set(to, value)
 		}
 	}
 
 	// JSON does not distinguish a plugin's bytes from its strings, so a body that is valid base64 is treated as bytes.
-	body, err := base64.StdEncoding.DecodeString(member("http_raw_body"))
+	body, err := base64.StdEncoding.DecodeString(stringField("http_raw_body"))
 	if err != nil || string(data["http_raw_body_already_json_decoded"]) == "true" {
-		body = []byte(member("http_raw_body"))
+		body = []byte(stringField("http_raw_body"))
 	}
 
 	return &engine.Raw{
 		Status:      status,
-		ContentType: cmp.Or(member("http_content_type"), "application/octet-stream"),
+		ContentType: cmp.Or(stringField("http_content_type"), "application/octet-stream"),
 		Header:      header,
 		Body:        body,
 	}

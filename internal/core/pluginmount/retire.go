@@ -37,7 +37,7 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 		}
 
 		if time.Now().After(deadline) {
-			return h.stillNeeded(ctx, id, ns, e.Path)
+			return h.stillNeededError(ctx, id, ns, e.Path)
 		}
 		if !timing.Sleep(ctx, 100*time.Millisecond) {
 			return ctx.Err()
@@ -45,8 +45,8 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 	}
 }
 
-// stillNeeded builds AwaitRetired's error. It does not suggest revoking by path, because a new mount may use that path by now.
-func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) error {
+// stillNeededError builds AwaitRetired's error. It does not suggest revoking by path, because a new mount may use that path by now.
+func (h *Host) stillNeededError(ctx context.Context, id catalog.ID, ns, path string) error {
 	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
 	if err != nil {
 		return err
@@ -74,9 +74,9 @@ func (h *Host) Retire(ns string, e mount.Entry) bool {
 		return true
 	}
 
-	if claimed := r.working.CompareAndSwap(false, true); claimed {
+	if claimed := r.rollingBack.CompareAndSwap(false, true); claimed {
 		go func() {
-			defer r.working.Store(false)
+			defer r.rollingBack.Store(false)
 
 			// With "immediate", the SDK also rolls back recent WAL entries, which no request can complete any more.
 			_, err := r.rollback(`{"immediate":true}`)

@@ -41,8 +41,8 @@ type mountInstance struct {
 	host *Host
 	id   catalog.ID
 
-	working atomic.Bool            // its periodic work is in progress
-	failure atomic.Pointer[string] // the last failed start that was logged
+	rollingBack    atomic.Bool            // its periodic work is in progress
+	lastStartError atomic.Pointer[string] // the last failed start that was logged
 
 	rolledBack atomic.Bool // its mount is disabled, and the last rollback has run
 }
@@ -83,11 +83,11 @@ func (r *mountInstance) withPlugin(ctx context.Context, use func(*pluginhost.Att
 		return use(a)
 	})
 	if started {
-		r.failure.Store(nil)
+		r.lastStartError.Store(nil)
 		return err
 	}
 
-	last := r.failure.Swap(new(err.Error()))
+	last := r.lastStartError.Swap(new(err.Error()))
 	sameAsLast := last != nil && *last == err.Error()
 	if sameAsLast || ctx.Err() != nil || errors.Is(err, pluginhost.ErrClosed) {
 		return err

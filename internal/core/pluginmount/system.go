@@ -21,10 +21,10 @@ type systemView struct {
 func (s systemView) callbacks() map[string]pluginhost.Callback {
 	const service = "/pb.SystemView/"
 	return map[string]pluginhost.Callback{
-		service + "DefaultLeaseTTL":            s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.DefaultTTL) }),
-		service + "MaxLeaseTTL":                s.ofMount(func(m *mount.Mounted) int64 { return int64(m.Mount.MaxTTL) }),
-		service + "LocalMount":                 s.ofMount(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Local) }),
-		service + "CachingDisabled":            s.ofMount(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Config.ForceNoCache) }),
+		service + "DefaultLeaseTTL":            s.mountCallback(func(m *mount.Mounted) int64 { return int64(m.Mount.DefaultTTL) }),
+		service + "MaxLeaseTTL":                s.mountCallback(func(m *mount.Mounted) int64 { return int64(m.Mount.MaxTTL) }),
+		service + "LocalMount":                 s.mountCallback(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Local) }),
+		service + "CachingDisabled":            s.mountCallback(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Config.ForceNoCache) }),
 		service + "Tainted":                    pluginhost.Handle(s.disabled),
 		service + "ReplicationState":           pluginhost.Handle(emptyReply),
 		service + "MlockEnabled":               pluginhost.Handle(emptyReply),
@@ -53,7 +53,7 @@ func boolToInt(b bool) int64 {
 	return 0
 }
 
-func (s systemView) ofMount(value func(*mount.Mounted) int64) pluginhost.Callback {
+func (s systemView) mountCallback(value func(*mount.Mounted) int64) pluginhost.Callback {
 	return pluginhost.Handle(func(ctx context.Context, _ *pluginwire.Empty) (*pluginwire.Number, error) {
 		m, err := s.mount(ctx, s.place)
 		if err != nil {

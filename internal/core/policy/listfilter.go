@@ -73,13 +73,13 @@ func (f ListFilter) Path(folder, key string) (string, error) {
 func (f ListFilter) equal(other ListFilter) bool { return f.text == other.text }
 
 func (r *Rule) setListFilter(n node) error {
-	text, ok := n.scalar.(string)
-	if ok && text == "" {
+	text, isString := n.scalar.(string)
+	if isString && text == "" {
 		return nil
 	}
 
 	f, err := parseListFilter(text)
-	if !ok {
+	if !isString {
 		err = errors.New("it is not a string")
 	}
 	if err != nil {

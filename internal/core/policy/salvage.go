@@ -25,7 +25,7 @@ func Salvage(name, text string) Salvaged {
 		return unreadable
 	}
 
-	places := map[string]int{}
+	ruleIndexByPath := map[string]int{}
 	for _, it := range tree.items {
 		if it.key == "name" {
 			continue
@@ -33,7 +33,7 @@ func Salvage(name, text string) Salvaged {
 		if it.key != "path" {
 			return unreadable
 		}
-		if err := s.addPaths(it, places, s.decodeRule); err != nil {
+		if err := s.addPaths(it, ruleIndexByPath, s.decodeRule); err != nil {
 			return unreadable
 		}
 	}

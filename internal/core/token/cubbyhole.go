@@ -26,7 +26,7 @@ func (s *Records) Fill(ctx context.Context, tx *storage.Tx, id, elsewhere string
 	case err != nil:
 		return err
 	case version == 0:
-		tx.Put(s.emptyKey(id), []byte(elsewhere))
+		tx.Put(s.cubbyholeCleanupKey(id), []byte(elsewhere))
 		return nil
 	case elsewhere == "" && t.Cubbyhole, slices.Contains(t.Elsewhere, elsewhere):
 		return nil

@@ -24,11 +24,11 @@ func (k keys) idForNamespace(ns, id string) string {
 	return id + "." + k.ns
 }
 
-func (k keys) recordKey(id string) string        { return k.prefix + "id/" + id }
-func (k keys) accessorKey(acc string) string     { return k.prefix + "accessor/" + acc }
-func (k keys) childKey(parent, id string) string { return k.prefix + "child/" + parent + "/" + id }
-func (k keys) brokenKey(parent string) string    { return queues + "broken/" + parent + k.suffix }
-func (k keys) emptyKey(id string) string         { return queues + "empty/" + id + k.suffix }
-func (k keys) tidyKey() string                   { return queues + "tidy" + k.suffix }
-func (k keys) wrapKey(id string) string          { return k.prefix + "wrap/" + id }
-func (k keys) dueKey(at int64, id string) string { return lease.DueKey(at, LeaseKind, id+k.suffix) }
+func (k keys) recordKey(id string) string            { return k.prefix + "id/" + id }
+func (k keys) accessorKey(acc string) string         { return k.prefix + "accessor/" + acc }
+func (k keys) childKey(parent, id string) string     { return k.prefix + "child/" + parent + "/" + id }
+func (k keys) revokedParentKey(parent string) string { return queues + "broken/" + parent + k.suffix }
+func (k keys) cubbyholeCleanupKey(id string) string  { return queues + "empty/" + id + k.suffix }
+func (k keys) tidyKey() string                       { return queues + "tidy" + k.suffix }
+func (k keys) wrapKey(id string) string              { return k.prefix + "wrap/" + id }
+func (k keys) dueKey(at int64, id string) string     { return lease.DueKey(at, LeaseKind, id+k.suffix) }

@@ -161,16 +161,16 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 // RecordLease records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores:
 // t, a batch token's parent, or "" for none. It returns ErrInvalid if the owner has just expired or been revoked.
 func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns string) (owner string, err error) {
-	at, id := s, t.ID
+	ownerRecords, id := s, t.ID
 	if t.Type == Batch {
-		at, id = s.resolveNamespacedID(t.Parent)
+		ownerRecords, id = s.resolveNamespacedID(t.Parent)
 	}
 	if id == "" {
 		return "", nil
 	}
 
-	owner = at.idForNamespace(ns, id)
-	current, err := at.byIDShallow(ctx, tx, id)
+	owner = ownerRecords.idForNamespace(ns, id)
+	current, err := ownerRecords.byIDShallow(ctx, tx, id)
 	if err != nil {
 		return owner, err
 	}
@@ -180,7 +180,7 @@ func (s *Records) RecordLease(ctx context.Context, tx *storage.Tx, t *Token, ns 
 
 	next := *current
 	next.HasLeases = true
-	return owner, storage.PutJSON(tx, at.recordKey(id), next)
+	return owner, storage.PutJSON(tx, ownerRecords.recordKey(id), next)
 }
 
 // Revoke revokes t, and with it its children and leases; see ByID and SweepBroken.
@@ -199,17 +199,17 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 		tx.Delete(s.leases.TokenKey(t.Path, t.ID))
 	}
 	if t.Parent != "" {
-		tx.Delete(s.ownKey(t))
+		tx.Delete(s.keyUnderParent(t))
 	}
 
 	if t.HasChildren || t.HasLeases {
-		tx.Put(s.brokenKey(t.ID), nil)
+		tx.Put(s.revokedParentKey(t.ID), nil)
 	}
 	if t.Wraps {
 		tx.Delete(s.wrapKey(t.ID))
 	}
 	if t.Cubbyhole || len(t.Elsewhere) > 0 {
-		tx.Put(s.emptyKey(t.ID), []byte(strings.Join(t.Elsewhere, "\n")))
+		tx.Put(s.cubbyholeCleanupKey(t.ID), []byte(strings.Join(t.Elsewhere, "\n")))
 	}
 
 	isIndexed := t.Hash != ""
@@ -237,8 +237,8 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 			return err
 		}
 
-		at, id := s.resolveNamespacedID(strings.TrimPrefix(child, s.childKey(t.ID, "")))
-		c, err := at.byIDShallow(ctx, tx, id)
+		childRecords, id := s.resolveNamespacedID(strings.TrimPrefix(child, s.childKey(t.ID, "")))
+		c, err := childRecords.byIDShallow(ctx, tx, id)
 		if err == ErrInvalid {
 			continue
 		}
@@ -248,19 +248,19 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 
 		next := *c
 		next.Parent = ""
-		if err := storage.PutJSON(tx, at.recordKey(id), next); err != nil {
+		if err := storage.PutJSON(tx, childRecords.recordKey(id), next); err != nil {
 			return err
 		}
 		tx.Delete(child)
 	}
 
-	alone := *t
-	alone.HasChildren = false
-	return s.Revoke(ctx, tx, &alone)
+	childless := *t
+	childless.HasChildren = false
+	return s.Revoke(ctx, tx, &childless)
 }
 
-// ownKey returns t's key in its parent's index of children.
-func (s *Records) ownKey(t *Token) string {
+// keyUnderParent returns t's key in its parent's index of children.
+func (s *Records) keyUnderParent(t *Token) string {
 	parentRecords, parentID := s.resolveNamespacedID(t.Parent)
 	return parentRecords.childKey(parentID, s.idForNamespace(parentRecords.ns, t.ID))
 }

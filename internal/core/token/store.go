@@ -46,8 +46,8 @@ func Open(ctx context.Context, store storage.Store, ns string) (*Store, error) {
 
 	// This store has no namespace. It only holds the caches that In shares.
 	records := &Records{cache: storage.NewCache[*Token](cachedTokens)}
-	first := &Store{Records: records, RoleRecords: RoleRecords{cache: storage.NewCache[*Role](cachedRoles)}}
-	return first.In(ns, "", e.Value)
+	caches := &Store{Records: records, RoleRecords: RoleRecords{cache: storage.NewCache[*Role](cachedRoles)}}
+	return caches.In(ns, "", e.Value)
 }
 
 // In returns the store of namespace ns at path, which shares the caches of s. key is the value stored at HashKey.

@@ -59,7 +59,7 @@ func (s *Records) put(tx *storage.Tx, t *Token) error {
 		tx.Put(s.leases.TokenKey(t.Path, t.ID), nil)
 	}
 	if t.Parent != "" {
-		tx.Put(s.ownKey(t), nil)
+		tx.Put(s.keyUnderParent(t), nil)
 	}
 	return nil
 }
