@@ -15,7 +15,9 @@ import (
 // Version returns the charts' version for a version of the binaries. Helm hides prereleases unless it gets --devel.
 // That suits a release candidate, but not the default build, so the suffix from build/version becomes build metadata.
 func Version(version string) string {
-	if release, prerelease, _ := strings.Cut(version, "-"); prerelease == "dev" || strings.HasPrefix(prerelease, "dev.g") {
+	release, prerelease, _ := strings.Cut(version, "-")
+	isDefaultBuild := prerelease == "dev" || strings.HasPrefix(prerelease, "dev.g")
+	if isDefaultBuild {
 		return release + "+" + prerelease
 	}
 	return version
@@ -38,6 +40,7 @@ func Files(root, name, version string) ([]tgz.File, error) {
 	if app == nil || !chartVersion.Match(description) {
 		return nil, errors.New(dir + "/Chart.yaml must set both version and appVersion")
 	}
+	oldVersion := string(app[1])
 
 	description = chartVersion.ReplaceAll(description, []byte("version: "+Version(version)))
 	description = appVersion.ReplaceAll(description, []byte("appVersion: "+version))
@@ -62,7 +65,7 @@ func Files(root, name, version string) ([]tgz.File, error) {
 			return err
 		}
 		if path == "values.yaml" || path == "files/defaults.yaml" {
-			content = []byte(strings.ReplaceAll(string(content), "tag: "+string(app[1])+"\n", "tag: "+version+"\n"))
+			content = []byte(strings.ReplaceAll(string(content), "tag: "+oldVersion+"\n", "tag: "+version+"\n"))
 		}
 
 		files = append(files, tgz.File{Name: name + "/" + path, Mode: 0o644, Content: content})

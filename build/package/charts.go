@@ -47,7 +47,8 @@ func (o options) writeCharts(src program.Source) error {
 		if err != nil {
 			return err
 		}
-		if err := index.add(name, filepath.Base(path), files[0].Content, archive); err != nil {
+		chartYAML := files[0].Content
+		if err := index.add(name, filepath.Base(path), chartYAML, archive); err != nil {
 			return err
 		}
 		encoded = append(encoded, base64.StdEncoding.EncodeToString(archive))

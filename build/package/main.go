@@ -132,6 +132,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 		programs = append(programs, plugins...)
 	}
 
+	// The operator is compiled only for the SBOM.
 	operator, err := src.Compile(ctx, "linux", o.architectures[0], filepath.Join(work, "operator"), "strongroom-operator")
 	if err != nil {
 		return err

@@ -21,9 +21,9 @@ func (o options) buildPackages(ctx context.Context, src program.Source, arch, di
 		return err
 	}
 
-	version := semantic.FindStringSubmatch(o.version)
+	match := semantic.FindStringSubmatch(o.version)
 	for _, kind := range kinds {
-		prerelease := version[2]
+		release, prerelease := match[1], match[2]
 		if kind == "apk" {
 			prerelease = alpinePrerelease(prerelease)
 		}
@@ -31,7 +31,7 @@ func (o options) buildPackages(ctx context.Context, src program.Source, arch, di
 		cmd := exec.CommandContext(ctx, "go", "run", nfpm, "package",
 			"--config", "build/package/nfpm.yaml", "--packager", kind, "--target", out+"/")
 		cmd.Dir = src.Root
-		cmd.Env = append(os.Environ(), "VERSION="+version[1], "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, epoch(src.Created))
+		cmd.Env = append(os.Environ(), "VERSION="+release, "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, epoch(src.Created))
 		if text, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build the %s package: %w\n%s", kind, err, text)
 		}

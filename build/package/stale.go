@@ -20,6 +20,7 @@ func removeStale(dir, version string) error {
 		if _, err := os.Stat(filepath.Join(dir, archive)); err == nil {
 			keep = append(keep, archive)
 		} else {
+			// This version has no image, so the files without a version in their names belong to another.
 			patterns = append(patterns, image+".tar", image+".cdx.json")
 		}
 	}

@@ -151,8 +151,9 @@ func (s Source) Licences(ctx context.Context, p Program) ([]byte, error) {
 		return nil, err
 	}
 
+	goItself := Module{"Go", p.Info.GoVersion, goLicenceDir(goroot, modules)}
 	var text bytes.Buffer
-	for _, m := range append(modules, Module{"Go", p.Info.GoVersion, goLicenceDir(goroot, modules)}) {
+	for _, m := range append(modules, goItself) {
 		if err := addLicences(&text, m.Path+" "+m.Version, m.Dir); err != nil {
 			return nil, err
 		}

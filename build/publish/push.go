@@ -74,7 +74,7 @@ func (d destination) checkSortable(ctx context.Context, a artifact) error {
 		return fmt.Errorf("list the versions of %s: %w", a.name, d.withAdvice(err))
 	}
 
-	version, _, _ := strings.Cut(a.tag, "_")
+	version, _, _ := strings.Cut(a.tag, "_") // in a tag, _ starts the build metadata
 	for _, tag := range tags {
 		if other, _, _ := strings.Cut(tag, "_"); other == version {
 			return fmt.Errorf("%s has the same version number as the published %s, so Helm cannot tell which is newer. "+

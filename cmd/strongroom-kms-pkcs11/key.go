@@ -74,7 +74,7 @@ func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs1
 	}
 	defer s.lib.FindObjectsFinal(s.handle)
 
-	found, _, err := s.lib.FindObjects(s.handle, 2)
+	found, _, err := s.lib.FindObjects(s.handle, 2) // two are enough to detect an ambiguous name
 	if err != nil {
 		return 0, false, tokenError("search for the key", err)
 	}
@@ -148,7 +148,7 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 
 		stored := s.readPublicKey(handle)
 		isMissing := !found || stored == nil
-		isOtherKey := !isMissing && public != nil && !public.Equal(stored)
+		isOtherKey := public != nil && stored != nil && !public.Equal(stored)
 		if isMissing || isOtherKey {
 			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: "+
 				"import the public key with the same label and ID", k.name.Describe())
@@ -185,14 +185,14 @@ func (s *session) readPublicKey(object pkcs11.ObjectHandle) *rsa.PublicKey {
 }
 
 func oaep(hash crypto.Hash) *pkcs11.Mechanism {
-	ids := map[crypto.Hash][2]uint{
+	ids := map[crypto.Hash]struct{ hash, mgf uint }{
 		crypto.SHA1:   {pkcs11.CKM_SHA_1, pkcs11.CKG_MGF1_SHA1},
 		crypto.SHA224: {pkcs11.CKM_SHA224, pkcs11.CKG_MGF1_SHA224},
 		crypto.SHA256: {pkcs11.CKM_SHA256, pkcs11.CKG_MGF1_SHA256},
 		crypto.SHA384: {pkcs11.CKM_SHA384, pkcs11.CKG_MGF1_SHA384},
 		crypto.SHA512: {pkcs11.CKM_SHA512, pkcs11.CKG_MGF1_SHA512},
 	}[hash]
-	return pkcs11.NewMechanism(pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.NewOAEPParams(ids[0], ids[1], pkcs11.CKZ_DATA_SPECIFIED, nil))
+	return pkcs11.NewMechanism(pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.NewOAEPParams(ids.hash, ids.mgf, pkcs11.CKZ_DATA_SPECIFIED, nil))
 }
 
 // decrypt uses a round trip to distinguish a wrong key from a failing token, because tokens disagree on the error for a wrong key.
@@ -210,18 +210,8 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 		}
 	}
 
-	const probe = "round trip"
-	encrypted, err := s.encrypt(k, []byte(probe), nil)
-	if err != nil {
+	if err := s.checkRoundTrip(k); err != nil {
 		return nil, err
-	}
-	back, err := s.decryptWithHash(k, encrypted, nil, s.config.OAEPHash)
-	if err != nil {
-		return nil, tokenError("decrypt", err)
-	}
-	if string(back) != probe {
-		return nil, status.Error(codeUnreachable,
-			"the token cannot decrypt data that it has just encrypted: check the token and its library")
 	}
 
 	// The first failure may have been transient.
@@ -232,6 +222,26 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 		"restore the original key, or use the PKCS#11 token that holds it", k.name.Describe())
 }
 
+// checkRoundTrip fails unless the token can encrypt and decrypt with k.
+func (s *session) checkRoundTrip(k key) error {
+	const probe = "round trip"
+	encrypted, err := s.encrypt(k, []byte(probe), nil)
+	if err != nil {
+		return err
+	}
+
+	decrypted, err := s.decryptWithHash(k, encrypted, nil, s.config.OAEPHash)
+	if err != nil {
+		return tokenError("decrypt", err)
+	}
+	if string(decrypted) != probe {
+		return status.Error(codeUnreachable,
+			"the token cannot decrypt data that it has just encrypted: check the token and its library")
+	}
+	return nil
+}
+
+// decryptWithHash makes one attempt. An AES key ignores hash, and an RSA key ignores aad.
 func (s *session) decryptWithHash(k key, blob *wrapping.BlobInfo, aad []byte, hash crypto.Hash) ([]byte, error) {
 	m := oaep(hash)
 	if k.mechanism == hsmconfig.AESGCM {

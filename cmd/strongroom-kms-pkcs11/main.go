@@ -31,7 +31,7 @@ func exitOnSIGTERM(libs *libraries) {
 	signal.Ignore(syscall.SIGPIPE) // standard error is a pipe to the server, which may be gone
 	context.AfterFunc(terminated, func() {
 		time.AfterFunc(exitTimeout, func() { os.Exit(1) })
-		libs.mu.Lock()
+		libs.mu.Lock() // never unlocked, so that no further call starts
 		os.Exit(0)
 	})
 }

@@ -70,7 +70,8 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	go guard.pollSchemas(guarded)
 
 	err = run(guarded, cluster)
-	if guarded.Err() != nil && ctx.Err() == nil {
+	stoppedByGuard := guarded.Err() != nil && ctx.Err() == nil
+	if stoppedByGuard {
 		return context.Cause(guarded)
 	}
 	return err

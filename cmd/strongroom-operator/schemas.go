@@ -46,11 +46,12 @@ func (s *fieldTree) UnmarshalJSON(data []byte) error {
 // droppedBy lists the fields of s that the served schema would drop.
 func (s *fieldTree) droppedBy(served *fieldTree, path string) (dropped []string) {
 	compare := func(want, have *fieldTree, path string) {
-		switch {
-		case want == nil:
-		case have != nil:
+		if want == nil {
+			return
+		}
+		if have != nil {
 			dropped = append(dropped, want.droppedBy(have, path)...)
-		case !served.KeepsUnknown:
+		} else if !served.KeepsUnknown {
 			dropped = append(dropped, path)
 		}
 	}
