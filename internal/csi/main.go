@@ -212,7 +212,7 @@ Options:
 
 			o.Version = version
 			o.Logger = logger
-			common.spec.Audience = o.Defaults.Audience
+			common.spec.Audience = o.Defaults.Audience // or the next line would lose -audience
 			o.Defaults = common.spec
 			return runAll(ctx, driver.New(o).Run, func(ctx context.Context) error { return socket.ServeHealth(ctx, common.health) })
 		},

@@ -134,7 +134,7 @@ func (i *Injector) run(ctx context.Context) error {
 			NextProtos:     []string{"h2", "http/1.1"},
 		},
 	}
-	server.ErrorLog.SetOutput(io.MultiWriter(server.ErrorLog.Writer(), i))
+	server.ErrorLog.SetOutput(io.MultiWriter(server.ErrorLog.Writer(), i)) // i.Write watches for rejected certificates
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -189,8 +189,10 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 			wait = retryInterval
 		}
 
-		timing.Sleep(ctx, retryInterval) // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
-		timing.SleepOrWake(ctx, wait-retryInterval, i.certRejected)
+		// Any client can trigger a refresh by rejecting the certificate, so the first part of the wait cannot be cut short.
+		const minWait = retryInterval
+		timing.Sleep(ctx, minWait)
+		timing.SleepOrWake(ctx, wait-minWait, i.certRejected)
 	}
 }
 

@@ -197,12 +197,12 @@ func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*
 		flags.PrintDefaults()
 		return nil, err
 	}
+	errs = append(errs, err)
 
 	if o.native == "false" {
 		o.annotations["agent-native-sidecar"] = "false"
 	}
 
-	errs = append(errs, err)
 	if err := errors.Join(errs...); err != nil {
 		return o, err
 	}

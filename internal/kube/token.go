@@ -55,11 +55,15 @@ const MinTokenTTL = 10 * time.Minute
 func (c *Client) CreateAccountToken(
 	ctx context.Context, of Account, ttl time.Duration, audiences []string,
 ) (token string, granted time.Duration, err error) {
-	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: int64(ttl / time.Second)})
-	if s := out.Spec.Seconds; s > 0 && s < int64(ttl/time.Second) {
-		ttl = time.Duration(s) * time.Second
+	requestedSeconds := int64(ttl / time.Second)
+	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: requestedSeconds})
+
+	granted = ttl
+	wasShortened := out.Spec.Seconds > 0 && out.Spec.Seconds < requestedSeconds
+	if wasShortened {
+		granted = time.Duration(out.Spec.Seconds) * time.Second
 	}
-	return out.Status.Token, ttl, err
+	return out.Status.Token, granted, err
 }
 
 func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (tokenRequest, error) {

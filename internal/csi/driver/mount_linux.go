@@ -29,7 +29,7 @@ func mount(path string) (wasMounted bool, err error) {
 
 	const flags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
 	err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions+",noswap")
-	if errors.Is(err, unix.EINVAL) {
+	if errors.Is(err, unix.EINVAL) { // an older kernel rejects noswap
 		err = unix.Mount("tmpfs", path, "tmpfs", flags, mountOptions)
 	}
 	if err != nil {
@@ -57,11 +57,13 @@ func mounted(path string) (bool, error) {
 // unmount unmounts path and removes the directory.
 func unmount(path string) error {
 	isMounted, err := mounted(path)
-	if isMounted {
-		err = unix.Unmount(path, 0)
-	}
 	if err != nil {
 		return fmt.Errorf("unmount %s: %w", path, err)
+	}
+	if isMounted {
+		if err := unix.Unmount(path, 0); err != nil {
+			return fmt.Errorf("unmount %s: %w", path, err)
+		}
 	}
 
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {

@@ -62,7 +62,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	}
 
 	d.mu.Lock()
-	v := d.volumes[path]
+	existing := d.volumes[path]
 	d.mu.Unlock()
 
 	candidate, spec, err := d.prepare(r)
@@ -73,18 +73,17 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 
-	if v != nil && v.certStamp == spec.CertStamp {
-		_ = v.tokens.Put(tokens) // cannot fail: candidate.tokens.Put accepted the same tokens above
-		return &csi.NodePublishVolumeResponse{}, nil
-	}
-	if v != nil {
-		v.logger.Info("the TLS certificates have changed: logging in again")
-		d.removeVolume(v, false)
+	if existing != nil {
+		if existing.certStamp == spec.CertStamp {
+			_ = existing.tokens.Put(tokens) // cannot fail: candidate.tokens.Put accepted the same tokens above
+			return &csi.NodePublishVolumeResponse{}, nil
+		}
+		existing.logger.Info("the TLS certificates have changed: logging in again")
+		d.removeVolume(existing, false)
 	}
 
-	v = candidate
-	if err := d.publish(ctx, v, spec); err != nil {
-		v.logger.Error("failed to mount a volume", "role", spec.Role, "error", err)
+	if err := d.publish(ctx, candidate, spec); err != nil {
+		candidate.logger.Error("failed to mount a volume", "role", spec.Role, "error", err)
 		return nil, status.Errorf(codes.FailedPrecondition, "role %s: %v", spec.Role, err)
 	}
 	return &csi.NodePublishVolumeResponse{}, nil

@@ -23,6 +23,7 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 		return err
 	}
 
+	// Errors accumulate until the link is switched, because all need the same cleanup.
 	err = os.Chmod(newDir, 0o755)
 	names := map[string]bool{}
 	for _, f := range files {
@@ -76,7 +77,7 @@ func syncLinks(dir string, names map[string]bool, current string) error {
 	for _, entry := range entries {
 		name := entry.Name()
 		if names[name] {
-			delete(names, name)
+			delete(names, name) // it is already linked
 		} else if name != dataLink && name != current {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 		}

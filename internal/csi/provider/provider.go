@@ -132,6 +132,7 @@ type request struct {
 // tokenSource gets the pod's service account token from the latest mount request, or else from Kubernetes.
 func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
+		// A token that was already used may have expired, so a new one is better.
 		token, fresh := tokenStore.Get(r.spec.Audience)
 		canCreate := p.Kube != nil
 		preferSent := fresh || !canCreate
@@ -208,28 +209,30 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 // cacheVolume caches v, keyed by path, until the directory at path is deleted. If v replaces a cached volume, the old volume's
 // leases are not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
-	_, err := os.Stat(path)
-	dirExists := err == nil
+	_, statErr := os.Stat(path)
+	dirExists := statErr == nil
 
 	p.mu.Lock()
-	evicted := p.volumes[path]
+	displaced := p.volumes[path]
 	isFull := len(p.volumes) >= p.MaxVolumes
-	if dirExists && evicted == nil && isFull {
-		evicted = p.evictFor(v.namespace)
+	if dirExists && displaced == nil && isFull {
+		displaced = p.evictFor(v.namespace)
 	}
 
-	hasRoom := evicted != nil || !isFull
+	var toClose *cachedVolume
+	hasRoom := displaced != nil || !isFull
 	if dirExists && hasRoom {
 		p.volumes[path] = v
+		toClose = displaced
 	} else {
 		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire",
-			"volumes", len(p.volumes), "error", err)
-		evicted = v
+			"volumes", len(p.volumes), "error", statErr)
+		toClose = v
 	}
 	p.mu.Unlock()
 
-	if evicted != nil {
-		p.closeVolume(evicted, false)
+	if toClose != nil {
+		p.closeVolume(toClose, false)
 	}
 }
 
@@ -244,7 +247,7 @@ func (p *Provider) evictFor(namespace string) *cachedVolume {
 			most, candidate = counts[v.namespace], path
 		}
 	}
-	if most <= counts[namespace]+1 {
+	if most <= counts[namespace]+1 { // with a lead of one, the two namespaces would only swap places
 		return nil
 	}
 

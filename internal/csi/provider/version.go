@@ -66,7 +66,7 @@ func newKey() []byte {
 
 // loadSharedKey reads the key from the Secret, and creates the Secret if it does not exist.
 func (s *Versioner) loadSharedKey(ctx context.Context) ([]byte, error) {
-	for range 2 {
+	for range 2 { // if another provider creates the Secret first, the second pass reads it
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)
 		if err == nil {
 			if len(secret.Data[keyName]) < sha256.Size {

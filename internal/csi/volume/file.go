@@ -64,16 +64,18 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 func (o *Object) files(secret *api.Secret) ([]File, error) {
 	mode := cmp.Or(os.FileMode(o.Mode), DefaultMode)
 	data := secretData(secret)
-	if o.Name != "" && o.Key == "" {
+	wantsWholeResponse := o.Name != "" && o.Key == ""
+	if wantsWholeResponse {
 		response := *secret
 		response.RequestID = "" // omit the request ID, which would change the file on every read
 		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
 
-	names := map[string]string{o.Key: o.Name} // the file name for each key of the secret
-	if o.Key == "" {
-		names = map[string]string{}
+	names := map[string]string{} // the file name for each key of the secret
+	if o.Key != "" {
+		names[o.Key] = o.Name
+	} else {
 		for key := range data {
 			if err := checkName(key); err != nil {
 				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; "+

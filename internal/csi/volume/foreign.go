@@ -30,16 +30,21 @@ func isForeign(class, provider config.Server) bool {
 		return true
 	}
 
-	host := address.Hostname()
-	switch {
-	case address.Scheme == "http":
-		return false
-	case !strings.EqualFold(cmp.Or(class.ServerName, host), cmp.Or(provider.ServerName, host)):
-		return true // even without verification, because a proxy can route by this name
-	case provider.SkipVerify:
-		return false
+	if address.Scheme == "http" {
+		return false // TLS settings do not apply
 	}
-	return class.SkipVerify || cmp.Or(class.CACert, class.CAPath) != cmp.Or(provider.CACert, provider.CAPath)
+
+	host := address.Hostname()
+	sameServerName := strings.EqualFold(cmp.Or(class.ServerName, host), cmp.Or(provider.ServerName, host))
+	if !sameServerName {
+		return true // even without verification, because a proxy can route by this name
+	}
+	if provider.SkipVerify {
+		return false // the provider itself accepts any certificate
+	}
+
+	sameCA := cmp.Or(class.CACert, class.CAPath) == cmp.Or(provider.CACert, provider.CAPath)
+	return class.SkipVerify || !sameCA
 }
 
 func providerHeaders() map[string]any {

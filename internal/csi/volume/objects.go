@@ -18,7 +18,7 @@ func objectFields() []string {
 // parseObjects parses the objects parameter. An unknown field causes only a warning, because Vault's provider ignores unknown
 // fields. Existing manifests still contain fields that were meant for other providers, or for early releases of Vault's provider.
 func parseObjects(text string) (list []Object, warnings []string, err error) {
-	var fields []map[string]any
+	var fields []map[string]any // unlike list, it keeps unknown fields
 	// Decode objectName and secretKey again as literal strings. yaml.Unmarshal would turn `on` into "true", and `1.10` into "1.1".
 	var names []struct {
 		Name string `yaml:"objectName"`
@@ -60,11 +60,13 @@ func checkField(field string, value any) (warning string, err error) {
 	if field == "objectVersion" {
 		// Vault's provider ignores objectVersion, so existing pods get the latest version. Honouring the field would switch those pods
 		// to an old version of the secret.
-		if version := fmt.Sprint(value); value != nil && !slices.Contains([]string{"", "0", "latest"}, version) {
-			return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath",
-				version), nil
+		version := fmt.Sprint(value)
+		wantsLatest := value == nil || slices.Contains([]string{"", "0", "latest"}, version)
+		if wantsLatest {
+			return "", nil
 		}
-		return "", nil
+		return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath",
+			version), nil
 	}
 
 	for _, known := range objectFields() {

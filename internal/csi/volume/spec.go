@@ -54,7 +54,8 @@ func (m *Mode) UnmarshalJSON(text []byte) error {
 	}
 
 	// Unlike the agent, a volume gives no warning when an unquoted mode is read as octal.
-	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), text[0] != '"')
+	isNumber := text[0] != '"'
+	n, _, err := settings.ParseMode(strings.Trim(string(text), `"`), isNumber)
 	if err != nil {
 		return fmt.Errorf("filePermission: %s is not a file mode such as 0640", text)
 	}
@@ -201,7 +202,7 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 		return fmt.Errorf("%s and %s are the same setting: remove one", authMount, kubeMount)
 	}
 
-	if mount := strings.Trim(parameters[authMount]+parameters[kubeMount], "/"); mount != "" {
+	if mount := strings.Trim(cmp.Or(parameters[authMount], parameters[kubeMount]), "/"); mount != "" {
 		s.Mount = "auth/" + strings.TrimPrefix(mount, "auth/")
 	}
 	if parameters[namespace] != "" {
@@ -235,7 +236,7 @@ func (s *Spec) checkObjects() error {
 	return nil
 }
 
-// check also fills in defaults.
+// check validates o, and fills in defaults.
 func (o *Object) check() error {
 	o.Path = strings.Trim(o.Path, "/")
 	if o.Path == "" {

@@ -112,6 +112,18 @@ func (v *Volume) recordLoginError(err error) {
 	}
 }
 
+// lastLoginError returns nil if no login has failed.
+func (v *Volume) lastLoginError() error {
+	v.mu.Lock()
+	err := v.loginErr
+	v.mu.Unlock()
+
+	if err != nil {
+		return fmt.Errorf("login failed: %w", err)
+	}
+	return nil
+}
+
 // Changed returns a channel that is signaled when the files may have changed.
 func (v *Volume) Changed() <-chan struct{} { return v.subscription.Attempted() }
 
@@ -154,12 +166,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 		}
 
 		if token, _ := v.session.Token(); token == "" && err == nil {
-			v.mu.Lock()
-			err = v.loginErr
-			v.mu.Unlock()
-			if err != nil {
-				err = fmt.Errorf("login failed: %w", err)
-			}
+			err = v.lastLoginError()
 		}
 		if isPermanent(err) {
 			return nil, v.explain(err)
@@ -198,7 +205,9 @@ func (v *Volume) explain(err error) error {
 
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
 		for i := range v.objects {
-			if o := &v.objects[i]; o.Path == readErr.Path && len(o.Args) > 0 && !o.isWrite() {
+			o := &v.objects[i]
+			hasUnsentArgs := len(o.Args) > 0 && !o.isWrite()
+			if o.Path == readErr.Path && hasUnsentArgs {
 				text += " (secretArgs are not sent with GET: add \"method: PUT\" to this secret's entry in objects)"
 			}
 		}

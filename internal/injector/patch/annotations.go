@@ -149,16 +149,17 @@ func (n *annotationSet) check() error {
 			continue
 		}
 
-		index := slices.IndexFunc(perSecretPrefixes(), func(family string) bool {
+		families := perSecretPrefixes()
+		index := slices.IndexFunc(families, func(family string) bool {
 			return key == family || strings.HasPrefix(key, family+"-")
 		})
 		switch {
 		case index < 0:
 			n.fail(key, "unknown annotation: correct its name, or remove it")
-		case key == perSecretPrefixes()[index]:
+		case key == families[index]:
 			n.fail(key, "the annotation must end with the name of a secret: use %s-NAME", key)
 		default:
-			name := strings.TrimPrefix(key, perSecretPrefixes()[index]+"-")
+			name := strings.TrimPrefix(key, families[index]+"-")
 			n.fail(key, "there is no secret %q in the annotations: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}

@@ -130,7 +130,8 @@ func (d *builder) method() object {
 	} else if settings[roleKey] != role {
 		n.warn("role", "has no effect: auth-config-%s takes precedence", roleKey)
 	}
-	if roleKey == "role" && settings[roleKey] == nil {
+	needsRole := kind == "kubernetes" || kind == "jwt"
+	if needsRole && settings[roleKey] == nil {
 		n.fail("role", "the annotation is missing: set it to the name of the role that the agent uses to log in at %s", mount)
 	}
 

@@ -79,7 +79,8 @@ func (d *builder) connection() (config object, variables []object) {
 	if n.get("ca-cert") != "" {
 		n.warn("ca-key", "has no effect: ca-cert takes precedence")
 	}
-	if len(d.cluster.CA) > 0 && n.get("ca-cert")+n.get("ca-key") == "" {
+	hasOwnCA := n.get("ca-cert") != "" || n.get("ca-key") != ""
+	if len(d.cluster.CA) > 0 && !hasOwnCA {
 		set("VAULT_CACERT_BYTES", string(d.cluster.CA))
 	}
 

@@ -123,7 +123,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 	}
 }
 
-// container adds the fields that both agent containers share to c. It then applies the JSON patch in the annotation named patch.
+// container adds the fields that both agent containers share to c. It then applies the JSON patch in patchAnnotation.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"] = name

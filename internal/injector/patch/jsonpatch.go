@@ -28,14 +28,14 @@ func patchContainer(c object, text string) ([]byte, error) {
 		return steps.ApplyWithOptions(encoded, options)
 	}
 
-	patched, err := apply(c)
-	if err == nil && runsScript(patched) {
-		return patched, nil
+	argsLayout, argsErr := apply(c)
+	if argsErr == nil && runsScript(argsLayout) {
+		return argsLayout, nil
 	}
-	if other, err := apply(withoutArgs(c)); err == nil {
-		return other, nil
+	if commandLayout, err := apply(withoutArgs(c)); err == nil {
+		return commandLayout, nil
 	}
-	return patched, err
+	return argsLayout, argsErr
 }
 
 // runsScript reports whether a container passes a script to a shell. If so, the container's command field ends with a flag such as

@@ -54,9 +54,9 @@ func Build(text []byte, cluster Cluster) (*Change, error) {
 		return nil, err
 	}
 
-	patched, err := json.Marshal(steps)
 	slices.Sort(n.warnings)
-	return &Change{patched, kind, slices.Compact(n.warnings)}, err
+	encoded, err := json.Marshal(steps)
+	return &Change{Patch: encoded, Kind: kind, Warnings: slices.Compact(n.warnings)}, err
 }
 
 // builder collects the changes to one pod.
@@ -99,13 +99,7 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 		initContainers = append(initContainers, d.container("vault-agent-init", initContainer, "agent-init-json-patch"))
 	}
 
-	kind = "init_only"
 	if !initOnly {
-		kind = "init_and_sidecar"
-		if !prePopulate {
-			kind = "sidecar_only"
-		}
-
 		if native {
 			sidecar["restartPolicy"] = "Always"
 		}
@@ -127,8 +121,18 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 	steps = append(steps, d.addInitContainers(initContainers)...)
 	steps = append(steps, appendOps("/spec/containers", len(spec.Containers), containers...)...)
 	steps = append(steps, shareProcesses(n, d.pod)...)
-	statusPath := "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation
-	return append(steps, operation{"add", statusPath, injected}), kind
+	statusPath := "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation // ~1 is JSON Pointer's slash
+	return append(steps, operation{"add", statusPath, injected}), injectionKind(prePopulate, initOnly)
+}
+
+func injectionKind(prePopulate, initOnly bool) string {
+	if initOnly {
+		return "init_only"
+	}
+	if prePopulate {
+		return "init_and_sidecar"
+	}
+	return "sidecar_only"
 }
 
 // warnOfMissingContainer warns about annotations that have no effect because the init container or the sidecar is not injected.

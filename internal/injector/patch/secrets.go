@@ -51,7 +51,7 @@ func (d *builder) templates() (blocks []object) {
 			n.fail("agent-inject-secret-"+name, "the path of the secret is missing")
 		default:
 			block["contents"] = d.defaultTemplate(paths[name])
-			left, right = "", ""
+			left, right = "", "" // the default template uses the standard delimiters
 		}
 
 		set := func(key, value string) {

@@ -30,6 +30,7 @@ func checkSize(p *pod, n *annotationSet) error {
 			Prefix, maxAnnotations>>10)
 	}
 
+	// An annotation without a secret's name applies to every secret, and each container may mount every directory.
 	perSecret := len(n.explicit["agent-inject-default-template"])
 	for _, family := range perSecretPrefixes() {
 		perSecret += len(n.explicit[family])
@@ -38,7 +39,9 @@ func checkSize(p *pod, n *annotationSet) error {
 	for dir := range dirs {
 		perContainer += len(dir) + mountBytes
 	}
-	if secrets*perSecret+len(p.allContainers())*perContainer > maxRepeated {
+
+	repeated := secrets*perSecret + len(p.allContainers())*perContainer
+	if repeated > maxRepeated {
 		return fmt.Errorf("the %s annotations exceed %d MiB when repeated for each secret and container: "+
 			"shorten them, or inject fewer secrets",
 			Prefix, maxRepeated>>20)

@@ -36,7 +36,8 @@ func encodeKit(authorities []*authority) string {
 		}
 
 		name, _, _ := strings.Cut(a.cert.Subject.CommonName, " ")
-		fields := fmt.Sprintf("%s:%d:%d:%x", name, a.cert.NotBefore.Add(skew).Unix(), a.cert.NotAfter.Unix(), key)
+		created := a.cert.NotBefore.Add(skew) // the certificate is backdated
+		fields := fmt.Sprintf("%s:%d:%d:%x", name, created.Unix(), a.cert.NotAfter.Unix(), key)
 		entry := fields + ":" + checksum(fields)
 
 		if copied, err := decodeKitEntry(entry); err == nil && copied.id() == a.id() {
@@ -66,11 +67,16 @@ func decodeKit(text string) (authorities []*authority, err error) {
 // decodeKitEntry signs a new certificate with the old name and key. Clients with the old certificate accept what it issues.
 func decodeKitEntry(entry string) (*authority, error) {
 	match := kitEntry.FindStringSubmatch(entry)
-	if match == nil || checksum(match[1]) != match[6] {
+	if match == nil {
+		return nil, errKitTypo
+	}
+	fields, sum := match[1], match[6]
+	if checksum(fields) != sum {
 		return nil, errKitTypo
 	}
 
 	// The pattern has validated these.
+	name := match[2]
 	created, _ := strconv.ParseInt(match[3], 10, 64)
 	expires, _ := strconv.ParseInt(match[4], 10, 64)
 	scalar, _ := hex.DecodeString(match[5])
@@ -79,5 +85,5 @@ func decodeKitEntry(entry string) (*authority, error) {
 	if err != nil {
 		return nil, errKitTypo
 	}
-	return selfSign(match[2]+" CA", key, time.Unix(created, 0), time.Unix(expires, 0))
+	return selfSign(name+" CA", key, time.Unix(created, 0), time.Unix(expires, 0))
 }
