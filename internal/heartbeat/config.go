@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -49,7 +48,7 @@ func (c Config) resolve() (targets, error) {
 
 	ping, pingErr := c.resolveURL("url", c.URL)
 	failure, failureErr := c.resolveURL("failure_url", c.FailureURL)
-	if failure != "" && failure == ping && !isUptimeKuma(failure) {
+	if failure != "" && failure == ping && !isUptimeKuma(failure) { // Uptime Kuma has one URL, and gets the status in the query
 		failure = ""
 		failureErr = errors.New("failure_url equals url, so a failure would count as a success: for Healthchecks, append /fail")
 	}
@@ -141,7 +140,10 @@ func (s Source) isVolumeEmpty() bool {
 	}
 
 	entries, _ := os.ReadDir(filepath.Dir(path))
-	return !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		return !strings.HasPrefix(entry.Name(), ".") // Kubernetes' own files start with a dot
-	})
+	for _, entry := range entries {
+		if !strings.HasPrefix(entry.Name(), ".") { // Kubernetes' own files start with a dot
+			return false
+		}
+	}
+	return true
 }

@@ -141,9 +141,9 @@ func (s *Sender) beat(ctx context.Context, node Node) {
 
 	// The heartbeat's own findings do not stop the pings, or it could never recover from one.
 	problems = slices.DeleteFunc(problems, func(p problem) bool { return p.code == doctor.HeartbeatFailing })
-	isHealthy := !slices.ContainsFunc(problems, func(p problem) bool { return p.code != doctor.HeartbeatMisconfigured })
-	if isHealthy && s.state.targets.ping != "" {
-		problems = s.ping(ctx)
+	hasClusterProblem := slices.ContainsFunc(problems, func(p problem) bool { return p.code != doctor.HeartbeatMisconfigured })
+	if !hasClusterProblem && s.state.targets.ping != "" {
+		problems = s.ping(ctx) // its outcome replaces any HeartbeatMisconfigured
 	}
 
 	if len(problems) == 0 {

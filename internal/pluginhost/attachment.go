@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -87,7 +86,7 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 		return &CallError{Err: fmt.Errorf("the plugin process did not respond within %s", took.Round(time.Second))}
 	case s.Code() == codes.ResourceExhausted:
 		return &CallError{Err: fmt.Errorf("a message to or from the plugin is too large: %s", s.Message())}
-	case replied && !slices.Contains([]codes.Code{codes.Unavailable, codes.Canceled}, s.Code()):
+	case replied && s.Code() != codes.Unavailable && s.Code() != codes.Canceled: // a broken connection also causes these two
 		return &CallError{Responded: true, Err: errors.New(s.Message())}
 	}
 

@@ -41,15 +41,16 @@ func (a *Attachment) Serve(callbacks map[string]Callback) (uint32, error) {
 		return 0, fmt.Errorf("listen for the plugin's callbacks: %w", err)
 	}
 
+	dispatch := func(_ any, stream grpc.ServerStream) error {
+		method, _ := grpc.MethodFromServerStream(stream)
+		if callback := callbacks[method]; callback != nil {
+			return callback(stream)
+		}
+		return status.Errorf(codes.Unimplemented, "this server does not offer %s to plugins", method)
+	}
 	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(process.config.TLSConfig)),
 		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxConcurrentStreams(maxCallbacks), grpc.WaitForHandlers(true),
-		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
-			method, _ := grpc.MethodFromServerStream(stream)
-			if callback := callbacks[method]; callback != nil {
-				return callback(stream)
-			}
-			return status.Errorf(codes.Unimplemented, "this server does not offer %s to plugins", method)
-		}))
+		grpc.UnknownServiceHandler(dispatch)) // no service is registered, so it gets every call
 
 	a.servers = append(a.servers, server)
 	go server.Serve(listener)

@@ -116,27 +116,34 @@ func (i *Instance) attachmentOrAttempt() (*Attachment, *attempt, error) {
 		return nil, nil, ErrClosed
 	}
 
-	switch c := i.current; {
-	case c == nil:
-	case !isClosed(c.done):
-		return nil, c, nil
-	case c.err != nil && time.Since(c.at) < i.pool.timeouts.Retry:
-		return nil, nil, c.err
-	case c.err == nil && c.attachment.usable():
-		c.attachment.calls.Add(1)
-		return c.attachment, nil, nil
+	if last := i.current; last != nil {
+		if !isClosed(last.done) {
+			return nil, last, nil
+		}
+		if last.err != nil && time.Since(last.at) < i.pool.timeouts.Retry {
+			return nil, nil, last.err
+		}
+		if last.err == nil && last.attachment.usable() {
+			last.attachment.calls.Add(1)
+			return last.attachment, nil, nil
+		}
 	}
+	return nil, i.beginAttempt(), nil
+}
 
-	previous := i.stop()
-	c := &attempt{done: make(chan struct{})}
-	i.current = c
+// beginAttempt starts the instance in the background, once the previous attempts are cleaned up. The caller holds i.mu.
+func (i *Instance) beginAttempt() *attempt {
+	previousStopped := i.stop()
+	next := &attempt{done: make(chan struct{})}
+	i.current = next
+
 	go func() {
-		<-previous
-		c.attachment, c.err = i.start()
-		c.at = time.Now()
-		close(c.done)
+		<-previousStopped
+		next.attachment, next.err = i.start()
+		next.at = time.Now()
+		close(next.done)
 	}()
-	return nil, c, nil
+	return next
 }
 
 func (i *Instance) start() (*Attachment, error) {

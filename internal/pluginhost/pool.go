@@ -166,7 +166,7 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 	}
 	cancel()
 
-	w.retired.Store(!w.shared)
+	w.retired.Store(!w.shared) // without multiplexing, it serves only its first instance
 	close(w.started)
 	if w.err != nil {
 		return

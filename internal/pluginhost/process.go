@@ -133,7 +133,7 @@ func (p *Process) run(running context.Context, protocol Protocol, connected chan
 
 	client := plugin.NewClient(p.config)
 	err := p.connect(client)
-	if p.dir == "" {
+	if p.dir == "" { // go-plugin failed before it called RunnerFunc
 		err = fmt.Errorf("%w: %w; set plugin_tmpdir to a writable directory", errNoSocketDir, err)
 	}
 
@@ -170,7 +170,7 @@ func (p *Process) explain(path string, err error) error {
 		return err
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return fmt.Errorf("%s did not start: %w", path, err)
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist): // Verify has found the binary itself
 		return fmt.Errorf("%s exists but cannot run, because its dynamic loader or interpreter is missing: "+
 			"use a system or image with glibc", path)
 	}

@@ -30,6 +30,7 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 
 	request, response := member(record, "request"), member(record, "response")
 	path, _ := request["path"].(string)
+	// A namespace's record without caller_origin may be an outsider's. The root namespace never has that field.
 	originUnknown := member(request, "namespace")["path"] != nil && request["caller_origin"] == nil
 
 	isSecret := func(field string, isText bool) bool {

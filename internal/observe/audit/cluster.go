@@ -52,6 +52,9 @@ var explanations = map[Reason]string{
 	notIncluded: "the search began without it; search again",
 }
 
+// isReason reports whether a node's state in a cursor says why the node is left out.
+func isReason(state string) bool { return explanations[Reason(state)] != "" }
+
 // Page is one page of a search.
 type Page struct {
 	Missing  []MissingNode     `json:"missing_nodes"` // on this page or an earlier one
@@ -143,7 +146,7 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 	if q.Limit < 1 || q.Limit > maxFound {
 		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
-	filters := []byte(" " + q.PathPrefix + " " + q.Name)
+	filters := []byte(" " + q.PathPrefix + " " + q.Name) // some tokens are recognized only after a separator
 	containsToken := len(redactTokens(filters)) < len(filters)
 	if containsToken {
 		return nil, invalidf("a filter contains text in the form of a token, which the log hashes: search for a shorter part")
@@ -153,6 +156,11 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 		return j.searchNodes(ctx, k.devices, k.state.searchProof, q)
 	}
 
+	return j.searchForTenant(ctx, k, q)
+}
+
+// searchForTenant is searchNodes with an encrypted cursor, and without the details of the shared file.
+func (j *Journal) searchForTenant(ctx context.Context, k *known, q Query) (*Page, error) {
 	aead, err := k.state.cursorCipher()
 	if err != nil {
 		return nil, err
@@ -195,7 +203,7 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	var done sync.WaitGroup
 	for i, id := range ids {
 		part := q
-		part.Cursor, _, _ = strings.Cut(from[id], "@")
+		part.Cursor, _, _ = strings.Cut(from[id], "@") // without the time of a deferred scan
 		scan := func() {
 			switch {
 			case id == self:
@@ -205,16 +213,17 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 			default:
 				scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{part, proof(id)})
 			}
-			if q.Scope != nil && !scans[i].Scoped {
+			if q.Scope != nil && !scans[i].Scoped { // the matches may include other tenants' records
 				scans[i] = Scan{Failure: cmp.Or(scans[i].Failure, Unsupported)}
 			}
 		}
 
-		switch at, nanos, deferred := parseDeferred(from[id]); {
+		at, nanos, isDeferred := parseDeferred(from[id])
+		switch {
 		case part.Cursor == finished:
-		case explanations[Reason(part.Cursor)] != "":
+		case isReason(part.Cursor):
 			scans[i].Failure = Reason(part.Cursor)
-		case deferred:
+		case isDeferred: // mergeScans calls scan once this node's next match is the newest
 			scans[i] = Scan{File: at.file, Start: at.offset, End: progress{Offset: at.offset, Time: nanos}, More: true, deferred: scan}
 		default:
 			done.Go(scan)
@@ -233,7 +242,8 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	}
 
 	// The local error must not hide another node's different failure, or show a tenant the server's files.
-	if localErr == nil || q.Scope != nil || slices.ContainsFunc(scans, func(s Scan) bool { return s.Failure != scans[0].Failure }) {
+	outcomesDiffer := slices.ContainsFunc(scans, func(s Scan) bool { return s.Failure != scans[0].Failure })
+	if localErr == nil || q.Scope != nil || outcomesDiffer {
 		j.logScanError(localErr)
 		return p, ctx.Err()
 	}
@@ -257,7 +267,7 @@ func (j *Journal) startCursor(q Query) (c cursor, err error) {
 		if err != nil {
 			return nil, err
 		}
-		initial = string(notIncluded)
+		initial = string(notIncluded) // for members that the cursor lacks
 	}
 	for _, id := range members {
 		c[id] = cmp.Or(c[id], initial)
@@ -280,6 +290,22 @@ func (s *Scan) resumePoint() (progress, bool) {
 	return s.End, s.More
 }
 
+// newestScan returns the scan with the latest resume point, or nil if none has one.
+func newestScan(scans []Scan) *Scan {
+	var newest *Scan
+	var latest int64
+	for i := range scans {
+		at, ok := scans[i].resumePoint()
+		if !ok {
+			continue
+		}
+		if newest == nil || at.Time > latest {
+			newest, latest = &scans[i], at.Time
+		}
+	}
+	return newest
+}
+
 // mergeScans removes up to limit of the newest matches from scans, and returns their records.
 // It takes each node's matches in file order, so one offset separates returned records from the rest, whatever the clocks did.
 func mergeScans(scans []Scan, limit int) []json.RawMessage {
@@ -291,25 +317,18 @@ func mergeScans(scans []Scan, limit int) []json.RawMessage {
 
 	var taken []hit
 	for len(taken) < limit {
-		var newest *Scan
-		var latest int64
-		for i := range scans {
-			at, ok := scans[i].resumePoint()
-			if !ok {
-				continue
-			}
-			if newest == nil || at.Time > latest {
-				newest, latest = &scans[i], at.Time
-			}
-		}
-
-		if newest != nil && newest.deferred != nil {
-			newest.deferred()
-			continue
-		}
-		if newest == nil || len(newest.Matches) == 0 { // the next record may be in the part that this node has not read yet
+		newest := newestScan(scans)
+		if newest == nil {
 			break
 		}
+		if newest.deferred != nil {
+			newest.deferred() // replaces *newest with the node's response
+			continue
+		}
+		if len(newest.Matches) == 0 { // the next record may be in the part that this node has not read yet
+			break
+		}
+
 		taken = append(taken, newest.Matches[0])
 		newest.Matches = newest.Matches[1:]
 	}
@@ -347,7 +366,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 		}
 
 		madeNoProgress := len(s.Matches) > 0 && at.Offset == s.Start
-		if s.deferred != nil || madeNoProgress { // the next page would repeat this scan
+		if s.deferred != nil || madeNoProgress { // with the time, the next page can defer this scan instead of repeating it
 			next[id] += fmt.Sprintf("@%x", at.Time)
 		}
 
@@ -355,7 +374,7 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 			p.Device = cmp.Or(s.Device, p.Device)
 		}
 		p.Searched = append(p.Searched, id)
-		p.Scanned += s.Start - at.Offset
+		p.Scanned += s.Start - at.Offset // files are read backwards
 		p.Skipped += at.Skipped
 	}
 
@@ -370,7 +389,7 @@ func (s *Scan) describeStart(scoped bool) string {
 	switch {
 	case s.Start == 0:
 		return "is empty"
-	case s.End.Time == math.MaxInt64:
+	case s.End.Time == math.MaxInt64: // the scan read no record
 		return "has no earlier records"
 	case scoped:
 		return "begins within a minute after " + at.Truncate(time.Minute).Format(time.RFC3339)

@@ -48,7 +48,7 @@ func parseCursor(text, self string) (cursor, error) {
 		if _, _, ok := parseDeferred(state); ok {
 			continue
 		}
-		if state == finished || explanations[Reason(state)] != "" {
+		if state == finished || isReason(state) {
 			continue
 		}
 		if _, err := parsePosition(state); err != nil {
@@ -81,7 +81,7 @@ func parsePosition(text string) (position, error) {
 	}
 
 	p := position{id, offset}
-	if p.String() != text {
+	if p.String() != text { // only the canonical spelling is valid
 		return position{}, errCursor
 	}
 	return p, nil

@@ -69,7 +69,7 @@ func (r *recorder) eachValue(q *Request, visit func(string)) {
 	visit(q.ClientToken)
 	if isObject(q.Body) {
 		w := walker{r: r, plain: plain, visit: withItems}
-		w.append(nil, q.Body)
+		w.append(nil, q.Body) // only for its calls of visit
 	}
 	for name, values := range q.Query {
 		if !slices.Contains(plain, name) {
@@ -104,8 +104,9 @@ func quotedForms(value string) []string {
 	forms = slices.Compact(forms)
 
 	for _, form := range forms {
-		if quoted := strconv.Quote(form); len(quoted) > len(form)+2 {
-			forms = append(forms, quoted[1:len(quoted)-1])
+		quoted := strconv.Quote(form)
+		if escaped := quoted[1 : len(quoted)-1]; len(escaped) > len(form) {
+			forms = append(forms, escaped)
 		}
 	}
 	return forms
@@ -120,7 +121,9 @@ func (f *echoFilter) replace(h *hasher, messages []string) ([]string, bool) {
 	for i, message := range messages {
 		var b []byte
 		for _, c := range []byte(message) {
-			if m := f.matches[offset]; m.length > 0 && offset+m.length > hiddenUntil {
+			m := f.matches[offset]
+			hidesMore := m.length > 0 && offset+m.length > hiddenUntil
+			if hidesMore {
 				if m.value.hash == "" {
 					m.value.hash = string(h.append(nil, m.value.text))
 				}

@@ -28,26 +28,23 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 		return nil
 	}
 
-	all := make([]Health, 0, len(d.list))
+	all := make([]Health, len(d.list))
 	var tests sync.WaitGroup
-	for _, r := range d.list {
-		h := Health{Path: r.path, Err: r.fault}
+	for i, r := range d.list {
+		all[i] = Health{Path: r.path, Err: r.fault}
 		if r.fault != nil {
-			all = append(all, h)
 			continue
 		}
 
 		switch s := r.device.sink.(type) {
 		case *file:
-			h.File = s.path
+			all[i].File = s.path
 		case *socket:
-			h.UDP = strings.HasPrefix(s.network, "udp")
+			all[i].UDP = strings.HasPrefix(s.network, "udp")
 		}
-		all = append(all, h)
 
 		if !r.device.wroteSince(since) {
-			result := &all[len(all)-1].Err
-			tests.Go(func() { *result = r.writeTest(ctx) })
+			tests.Go(func() { all[i].Err = r.writeTest(ctx) })
 		}
 	}
 	tests.Wait()
@@ -102,8 +99,9 @@ func (r *recorder) writeTest(ctx context.Context) (err error) {
 	x := &Exchange{Request: Request{ID: uuid.NewString(), Operation: "update", Path: "sys/audit/test", NamespaceID: "root"}}
 	defer x.release()
 
-	h := handed{line: new(r.record(nil, x, nil, "", now))}
-	h.batch, h.room, err = r.device.submit(*h.line, 0)
+	record := r.record(nil, x, nil, "", now)
+	h := handed{line: &record}
+	h.batch, h.room, err = r.device.submit(record, 0)
 	if err != nil {
 		return err
 	}

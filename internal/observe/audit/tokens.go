@@ -47,7 +47,7 @@ var generatedToken = regexp.MustCompile(`^((hv[sb]|b)\.[\w-]{64,}|(hv)?s\.[[:aln
 // It returns record itself if there is none.
 func replaceTokens(record []byte, substitute func(dst []byte, token string) []byte) []byte {
 	var out []byte
-	copied := 0
+	copied := 0 // out covers record[:copied]
 
 	for next := 0; ; {
 		dot := bytes.IndexByte(record[next:], '.') // much faster than an unanchored expression
@@ -58,11 +58,12 @@ func replaceTokens(record []byte, substitute func(dst []byte, token string) []by
 		next = dot + 1
 
 		start := tokenStart(record[:dot])
-		if start < copied {
+		if start < copied { // there is no prefix (-1), or it is part of the previous token
 			continue
 		}
 		if token := generatedToken.Find(record[start:]); token != nil {
-			out = substitute(append(out, record[copied:start]...), string(token))
+			out = append(out, record[copied:start]...)
+			out = substitute(out, string(token))
 			copied = start + len(token)
 			next = copied
 		}
@@ -74,7 +75,7 @@ func replaceTokens(record []byte, substitute func(dst []byte, token string) []by
 	return append(out, record[copied:]...)
 }
 
-// tokenStart returns the offset of the token prefix that text ends with, or -1.
+// tokenStart returns the offset of the token prefix (hvs, hvb, s or b) that text ends with, or -1.
 func tokenStart(text []byte) int {
 	last := len(text) - 1
 
@@ -82,7 +83,7 @@ func tokenStart(text []byte) int {
 	case last < 1 || strings.IndexByte("sb", text[last]) < 0:
 		return -1
 	case bytes.HasSuffix(text[:last], []byte("hv")):
-		return last - 2
+		return last - len("hv")
 	case strings.IndexByte(`"' /=:,`, text[last-1]) >= 0: // not the end of a word, or of the escape \b
 		return last
 	}

@@ -103,6 +103,7 @@ func (r *Recorder) Restore(s Series) {
 // Poll calls collect once in each interval, when all nodes have stored their samples, until ctx is done.
 func (r *Recorder) Poll(ctx context.Context, collect func()) {
 	for {
+		// Wait for the end of the interval, and then for the time that nodes may take to store its sample.
 		for _, period := range []time.Duration{r.interval, r.gaugeTimeout()} {
 			select {
 			case <-ctx.Done():
@@ -118,6 +119,8 @@ func (r *Recorder) Poll(ctx context.Context, collect func()) {
 func union(preferred, other []Sample, nowMilli int64) []Sample {
 	limit := time.UnixMilli(nowMilli).Add(Interval / 2).Unix()
 	all := slices.DeleteFunc(slices.Concat(preferred, other), func(s Sample) bool { return s.Time > limit })
+
+	// The sort is stable and CompactFunc keeps the first duplicate, so preferred wins.
 	slices.SortStableFunc(all, func(a, b Sample) int { return cmp.Compare(a.Time, b.Time) })
 	all = slices.CompactFunc(all, func(a, b Sample) bool { return a.Time == b.Time })
 	return slices.Delete(all, 0, max(0, len(all)-capacity))

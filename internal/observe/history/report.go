@@ -52,6 +52,7 @@ type Node struct {
 
 // Merge combines the histories of nodes. The report ends with the last interval that all of them have had time to store.
 func (r *Recorder) Merge(nodes []Node) Report {
+	// Poll starts one gaugeTimeout after an interval ends. The second one leaves it time to collect.
 	end := time.Now().Add(-2 * r.gaugeTimeout()).Truncate(r.interval).Unix()
 	step := int64(r.interval / time.Second)
 	m := newMerger(end-(points-1)*step, step)
@@ -62,9 +63,12 @@ func (r *Recorder) Merge(nodes []Node) Report {
 	for _, n := range nodes {
 		skew := n.Received.Sub(time.UnixMilli(n.Series.Now)).Round(r.interval)
 		for _, s := range n.Series.Samples {
-			if offset := s.Time + int64(skew/time.Second) - m.Start; offset >= 0 && offset/step < points {
-				m.addRequests(int(offset/step), n.ID, s)
-				m.addGauges(int(offset/step), s.Gauges)
+			localTime := s.Time + int64(skew/time.Second)
+			sinceStart := localTime - m.Start
+			point := sinceStart / step
+			if sinceStart >= 0 && point < points {
+				m.addRequests(int(point), n.ID, s)
+				m.addGauges(int(point), s.Gauges)
 			}
 		}
 	}

@@ -20,7 +20,8 @@ func LogPanic(logger hclog.Logger, value any, args ...any) {
 
 	var stack strings.Builder
 	calls := make([]uintptr, 40)
-	frames := runtime.CallersFrames(calls[:runtime.Callers(3, calls)])
+	depth := runtime.Callers(3, calls) // skips Callers, LogPanic and the deferred function
+	frames := runtime.CallersFrames(calls[:depth])
 	for {
 		frame, more := frames.Next()
 		fmt.Fprintf(&stack, "%s (%s:%d)\n", frame.Function, frame.File, frame.Line)
@@ -40,10 +41,13 @@ func Recover(logger hclog.Logger, w http.ResponseWriter) {
 		return
 	}
 
-	if value != http.ErrAbortHandler {
-		LogPanic(logger, value)
+	if value == http.ErrAbortHandler {
+		panic(http.ErrAbortHandler)
 	}
-	if value == http.ErrAbortHandler || w.Header().Get("Content-Type") != "" {
+	LogPanic(logger, value)
+
+	responseStarted := w.Header().Get("Content-Type") != ""
+	if responseStarted {
 		panic(http.ErrAbortHandler)
 	}
 

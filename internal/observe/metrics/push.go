@@ -58,7 +58,8 @@ func (p *pusher) run(ctx context.Context, warn func(error)) {
 		}
 
 		lines := p.encoder.changes()
-		if !last && time.Since(gaugesSent) >= gaugeInterval-flushInterval/2 {
+		gaugesDue := time.Since(gaugesSent) >= gaugeInterval-flushInterval/2 // half a tick of slack, or jitter would add a whole tick
+		if gaugesDue && !last {
 			lines = append(lines, p.encoder.gauges()...)
 			gaugesSent = time.Now()
 		}
@@ -102,7 +103,8 @@ func (p *pusher) send(lines []string) error {
 	var packet []byte
 	for i, line := range lines {
 		packet = append(append(packet, line...), '\n')
-		if i == len(lines)-1 || len(packet)+len(lines[i+1]) >= maxPacket {
+		nextLineFits := i+1 < len(lines) && len(packet)+len(lines[i+1]) < maxPacket
+		if !nextLineFits {
 			if _, err := p.conn.Write(packet); err != nil {
 				return err
 			}

@@ -28,9 +28,13 @@ func (e *statsdEncoder) changes() (lines []string) {
 		name := e.registry.options.Prefix + "." + s.name
 		if s.counter == nil {
 			lines = append(lines, e.samples(name, s)...)
-		} else if n := s.counter.Value(); n != e.counted[s.counter] {
-			lines = append(lines, e.line(name, s.labels, strconv.FormatInt(n-e.counted[s.counter], 10)+"|c"))
-			e.counted[s.counter] = n
+			continue
+		}
+
+		total := s.counter.Value()
+		if delta := total - e.counted[s.counter]; delta != 0 {
+			lines = append(lines, e.line(name, s.labels, strconv.FormatInt(delta, 10)+"|c"))
+			e.counted[s.counter] = total
 		}
 	}
 	return lines
@@ -53,7 +57,7 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 	}
 	*before = now
 
-	step := max(1, (total+maxSamples-1)/maxSamples)
+	step := max(1, (total+maxSamples-1)/maxSamples) // samples for each line, rounded up
 	rate := ""
 	if step > 1 {
 		rate = "|@" + formatValue(math.Floor(1e9/float64(step))/1e9) // rounded down: some receivers truncate 1/rate
@@ -72,11 +76,10 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 
 func (e *statsdEncoder) gauges() (lines []string) {
 	o := e.registry.options
-	if e.sink.Dog {
-		if o.HostInName { // Datadog's agent adds the host as a tag
-			o.Host = ""
-		}
-	} else if o.Host == "" {
+	if e.sink.Dog && o.HostInName { // Datadog's agent adds the host as a tag
+		o.Host = ""
+	}
+	if !e.sink.Dog && o.Host == "" { // without a host in the name, nodes would overwrite each other's gauges
 		o.Host, o.HostInName = o.StatsdHost, true
 	}
 
