@@ -31,7 +31,8 @@ func expandHost(s string) (string, error) {
 		scheme, rest = before+"://", after
 	}
 	host, port := rest, ""
-	if i := strings.LastIndexByte(rest, ':'); i >= 0 && !strings.HasSuffix(s, "}}") {
+	endsInTemplate := strings.HasSuffix(s, "}}") // then a colon may belong to an IPv6 address
+	if i := strings.LastIndexByte(rest, ':'); i >= 0 && !endsInTemplate {
 		host, port = rest[:i], rest[i:]
 	}
 

@@ -36,15 +36,15 @@ func (d *Decoder) CipherSuites(to *[]uint16) Setter {
 			}
 		}
 
-		switch {
-		case len(weak) == 0:
-		case len(*to) == 0: // an empty list would mean every default suite
+		if len(weak) == 0 {
+			return nil
+		}
+		if len(*to) == 0 { // an empty list would mean every default suite
 			return f.Errorf("all of these cipher suites are insecure: " +
 				"add a secure suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line to use the safe default")
-		default:
-			d.Warnf("%s at %s lists insecure cipher suites, which the server does not offer: remove %s",
-				f.Name, f.At, strings.Join(weak, ", "))
 		}
+		d.Warnf("%s at %s lists insecure cipher suites, which the server does not offer: remove %s",
+			f.Name, f.At, strings.Join(weak, ", "))
 		return nil
 	}
 }

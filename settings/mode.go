@@ -30,15 +30,18 @@ func ParseMode(text string, number bool) (mode fs.FileMode, guessed bool, err er
 // Mode decodes file permissions with ParseMode.
 func (d *Decoder) Mode(to *fs.FileMode) Setter {
 	return func(f Field) error {
-		return Parsed(to, func(text string) (fs.FileMode, error) {
+		parseAndWarn := func(text string) (fs.FileMode, error) {
 			mode, guessed, err := ParseMode(text, f.Number)
+			isDecimal := f.Number && !strings.HasPrefix(text, "0")
+			othersCanWrite := mode&0o022 != 0
 			if guessed {
 				d.Warnf("%s at %s is written as a decimal number, but is read as octal: write \"0%s\"", f.Name, f.At, text)
-			} else if f.Number && mode&0o022 != 0 && text[0] != '0' {
+			} else if isDecimal && othersCanWrite {
 				d.Warnf("%s at %s is read as decimal, not octal, and so gives other users write access: "+
 					"if that is intended, write \"%04o\"", f.Name, f.At, uint32(mode))
 			}
 			return mode, err
-		})(f)
+		}
+		return Parsed(to, parseAndWarn)(f)
 	}
 }

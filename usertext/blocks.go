@@ -41,7 +41,7 @@ func Blocks(text string) ([]Block, error) {
 
 	for n, part := range strings.Split(string(PEM(text)), pemBegin) {
 		after := []byte(part)
-		if n > 0 {
+		if n > 0 { // part 0 is the text before the first block
 			var read *pem.Block
 			read, after = pem.Decode([]byte(pemBegin + part))
 			if read == nil {
@@ -56,7 +56,7 @@ func Blocks(text string) ([]Block, error) {
 			}
 		}
 
-		if remains.Match(after) {
+		if remains.Match(after) { // the next block has lost its BEGIN line
 			fail(n+1, ErrDamaged)
 		}
 	}

@@ -169,14 +169,16 @@ func parseCRL(der []byte) (*x509.RevocationList, error) {
 	if rest, err := asn1.Unmarshal(der, &signed); err != nil || len(rest) > 0 || len(signed.Body.Bytes) == 0 {
 		return nil, errors.New("the CRL is malformed or has trailing data")
 	}
-	if signed.Body.Bytes[0] == asn1.TagInteger {
+	hasVersion := signed.Body.Bytes[0] == asn1.TagInteger
+	if hasVersion {
 		return x509.ParseRevocationList(der)
 	}
 
 	// Version 1 differs only in leaving out the version. Parse a copy that has one, and check signatures against the original.
 	original := signed.Body.FullBytes
-	signed.Body.FullBytes = nil
-	signed.Body.Bytes = slices.Concat([]byte{asn1.TagInteger, 1, 1}, signed.Body.Bytes)
+	signed.Body.FullBytes = nil // or Marshal would ignore Bytes
+	version2 := []byte{asn1.TagInteger, 1, 1}
+	signed.Body.Bytes = slices.Concat(version2, signed.Body.Bytes)
 	versioned, err := asn1.Marshal(signed)
 	if err != nil {
 		return nil, err

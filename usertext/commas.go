@@ -8,11 +8,16 @@ func DropTrailingCommas(text string) string {
 	comma := -1 // the offset of a comma that only white space has followed
 
 	for i := 0; i < len(out); i++ {
-		switch c := out[i]; {
-		case inString && c == '\\':
-			i++
-		case inString:
+		c := out[i]
+		if inString {
+			if c == '\\' {
+				i++ // an escaped quote does not end the string
+			}
 			inString = c != '"'
+			continue
+		}
+
+		switch {
 		case c == ' ' || c == '\t' || c == '\r' || c == '\n':
 		case c == ',' && afterValue:
 			comma = i

@@ -18,7 +18,8 @@ func fromDER(text string) []byte {
 		}
 	}
 
-	if len(der) == 0 || der[0] != 0x30 {
+	const sequenceTag = 0x30
+	if len(der) == 0 || der[0] != sequenceTag {
 		return nil
 	}
 

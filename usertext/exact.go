@@ -37,16 +37,18 @@ func CheckUnicode(json []byte) error {
 		rest = rest[at:]
 
 		first := escapedUnit(rest)
-		switch {
-		case !utf16.IsSurrogate(first):
-			rest = rest[min(2, len(rest)):]
-		case utf16.DecodeRune(first, escapedUnit(rest[escapeLength:])) != utf8.RuneError:
-			rest = rest[2*escapeLength:]
-		default:
+		if !utf16.IsSurrogate(first) {
+			rest = rest[min(2, len(rest)):] // also skips the escaped character, which may be a backslash
+			continue
+		}
+
+		second := escapedUnit(rest[escapeLength:])
+		if utf16.DecodeRune(first, second) == utf8.RuneError {
 			return fmt.Errorf(`line %d has a \u escape that is half of a surrogate pair: `+
 				"write the whole character, or encode binary data as base64",
 				lastLineNumber(string(json[:len(json)-len(rest)])))
 		}
+		rest = rest[2*escapeLength:]
 	}
 }
 

@@ -31,9 +31,10 @@ func Object(text string) (map[string]any, error) {
 
 	end := int(decoder.InputOffset())
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		end += len(text[end:]) - len(strings.TrimLeft(text[end:], " \t\r\n"))
+		extra := strings.TrimLeft(text[end:], " \t\r\n")
+		extraAt := len(text) - len(extra)
 		return nil, fmt.Errorf("line %d: there is extra text after the object: %s",
-			lastLineNumber(text[:end]), explainCharacter(text, end, "remove it"))
+			lastLineNumber(text[:extraAt]), explainCharacter(text, extraAt, "remove it"))
 	}
 	return object, nil
 }

@@ -69,26 +69,29 @@ func cutBlock(text string) (before, block, after string) {
 		return text, "", ""
 	}
 
-	label, _, closed := strings.Cut(text[begin+len(pemBegin):], pemRule)
-	last := pemEnd + label + pemRule
-	end := strings.Index(text[begin:], last)
-	if !closed || end < len(pemBegin+label+pemRule) {
+	before, rest := text[:begin], text[begin:]
+	label, _, hasLabel := strings.Cut(rest[len(pemBegin):], pemRule)
+	beginLine := pemBegin + label + pemRule
+	endLine := pemEnd + label + pemRule
+	bodyEnd := strings.Index(rest, endLine)
+	if !hasLabel || bodyEnd < len(beginLine) { // the END line may be missing, or overlap the BEGIN line
 		return text, "", ""
 	}
 
-	block, after = text[begin:begin+end+len(last)], text[begin+end+len(last):]
-	if read, _ := pem.Decode([]byte(block)); read != nil {
-		return text[:begin], block, after
+	blockEnd := bodyEnd + len(endLine)
+	block, after = rest[:blockEnd], rest[blockEnd:]
+	if decoded, _ := pem.Decode([]byte(block)); decoded != nil {
+		return before, block, after
 	}
 
-	first := pemBegin + label + pemRule
-	body := strings.Map(func(r rune) rune {
+	dropSpace := func(r rune) rune {
 		if unicode.IsSpace(r) {
 			return -1
 		}
 		return r
-	}, block[len(first):end])
-	return text[:begin], first + "\n" + body + "\n" + last, after
+	}
+	body := strings.Map(dropSpace, block[len(beginLine):bodyEnd])
+	return before, beginLine + "\n" + body + "\n" + endLine, after
 }
 
 // ReadPEM reads a file and converts it as PEM does.

@@ -29,7 +29,7 @@ func Decode(content []byte) (string, error) {
 // two ASCII characters.
 func utf16Order(content []byte) binary.ByteOrder {
 	switch {
-	case bytes.HasPrefix(content, []byte{0xff, 0xfe}) && !bytes.HasPrefix(content, []byte{0xff, 0xfe, 0, 0}):
+	case bytes.HasPrefix(content, []byte{0xff, 0xfe}) && !bytes.HasPrefix(content, []byte{0xff, 0xfe, 0, 0}): // the latter is UTF-32
 		return binary.LittleEndian
 	case bytes.HasPrefix(content, []byte{0xfe, 0xff}):
 		return binary.BigEndian
@@ -60,6 +60,7 @@ func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
 	return strings.TrimPrefix(text, mark), nil
 }
 
+// notUTF8 returns the error for content, which must contain invalid UTF-8.
 func notUTF8(content []byte) error {
 	at := 0
 	for {

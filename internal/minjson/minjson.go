@@ -34,7 +34,8 @@ func Fit(data []byte, limit int) []byte {
 		rest = rest[i:]
 
 		r, n := decodeEscape(rest)
-		if r < ' ' || r == '"' || r == '\\' {
+		keepEscape := r < ' ' || r == '"' || r == '\\'
+		if keepEscape {
 			out = append(out, rest[:n]...)
 		} else {
 			out = utf8.AppendRune(out, r)
@@ -45,13 +46,15 @@ func Fit(data []byte, limit int) []byte {
 
 // decodeEscape decodes the valid escape that starts text, and returns its length. r is 0 for one such as \n, and for a lone surrogate.
 func decodeEscape(text []byte) (r rune, n int) {
-	r = codeUnit(text)
-	switch {
-	case text[1] == '/':
+	if text[1] == '/' {
 		return '/', 2
-	case text[1] != 'u':
+	}
+	if text[1] != 'u' {
 		return 0, 2
-	case !utf16.IsSurrogate(r):
+	}
+
+	r = codeUnit(text)
+	if !utf16.IsSurrogate(r) {
 		return r, escapeLen
 	}
 

@@ -82,7 +82,8 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 			results = append(results, reflect.Zero(errorType))
 		}
 
-		if after != nil && results[1].IsNil() {
+		succeeded := results[1].IsNil()
+		if succeeded && after != nil {
 			result, err := after(arguments, results[0].Interface())
 			if err != nil {
 				return fail(err)
@@ -95,35 +96,27 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 	}).Interface()
 }
 
+const maxWidth = 1 << 24 // fmt ignores larger ones
+
 // Printf is fmt.Sprintf, but first estimates the length. A width applies to each element of a list, and an index such as
 // %[1]s repeats an argument, so the size of the arguments does not bound the result.
 func (l Limit) Printf(format string, arguments ...any) (string, error) {
-	const maxWidth = 1 << 24 // fmt ignores larger ones
-
 	largest := Size{Nodes: 1}
 	star := 0 // the largest width that an argument could give to a *
 	for _, argument := range arguments {
 		size := SizeOf(argument)
 		largest = Size{max(largest.Bytes, size.Bytes), max(largest.Nodes, size.Nodes)}
-		if v := reflect.ValueOf(argument); v.CanInt() && -maxWidth < v.Int() && v.Int() < maxWidth {
-			star = max(star, int(v.Int()), int(-v.Int()))
-		} else if v.CanUint() && v.Uint() < maxWidth {
-			star = max(star, int(v.Uint()))
-		}
+		star = max(star, asWidth(argument))
 	}
 
 	length := 0
 	indexed := false
 	for _, directive := range strings.Split(format, "%")[1:] {
 		fromVerb := strings.TrimLeft(directive, "+-# .*[]0123456789")
-		flags := directive[:len(directive)-len(fromVerb)]
-		width := strings.Count(flags, "*") * star
-		for digits := range strings.FieldsFuncSeq(flags, func(r rune) bool { return r < '0' || r > '9' }) {
-			n, _ := strconv.Atoi(digits) // the largest int, if it is out of range
-			width += min(n, maxWidth)
-		}
-		length += min(width, maxWidth) * largest.Nodes
+		flags := strings.TrimSuffix(directive, fromVerb)
+		length += widthBound(flags, star) * largest.Nodes
 
+		// From the first index on, each verb may repeat the largest argument.
 		indexed = indexed || strings.Contains(flags, "[")
 		if indexed {
 			length += largest.Memory()
@@ -134,4 +127,26 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 	}
 
 	return fmt.Sprintf(format, arguments...), nil
+}
+
+// asWidth returns the width that argument would give to a * in a format, or 0.
+func asWidth(argument any) int {
+	v := reflect.ValueOf(argument)
+	if v.CanInt() && -maxWidth < v.Int() && v.Int() < maxWidth {
+		return max(int(v.Int()), int(-v.Int())) // a negative width pads on the right
+	}
+	if v.CanUint() && v.Uint() < maxWidth {
+		return int(v.Uint())
+	}
+	return 0
+}
+
+// widthBound bounds a verb's width and precision by adding up all numbers in its flags, with starWidth for each *.
+func widthBound(flags string, starWidth int) int {
+	width := strings.Count(flags, "*") * starWidth
+	for digits := range strings.FieldsFuncSeq(flags, func(r rune) bool { return r < '0' || r > '9' }) {
+		n, _ := strconv.Atoi(digits) // the largest int, if it is out of range
+		width += min(n, maxWidth)
+	}
+	return min(width, maxWidth)
 }

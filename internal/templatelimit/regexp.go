@@ -142,7 +142,7 @@ func searchRest(tree *syntax.Regexp, s string, position int, checkTime func() er
 		}
 
 		_, width = utf8.DecodeRuneInString(s[position:])
-		position = max(start+match[1], position+width)
+		position = max(start+match[1], position+width) // even an empty match advances by one rune
 	}
 	return nil
 }
@@ -153,7 +153,9 @@ type deadlineReader struct {
 }
 
 func (r *deadlineReader) ReadRune() (rune, int, error) {
-	if r.Len()%32 < utf8.UTFMax && r.checkTime() != nil {
+	// Check about every 32 bytes. The window is as wide as the longest rune, so that no rune can skip it.
+	isCheckDue := r.Len()%32 < utf8.UTFMax
+	if isCheckDue && r.checkTime() != nil {
 		return 0, 0, io.EOF
 	}
 	return r.Reader.ReadRune()
@@ -168,7 +170,9 @@ func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, checkTime
 	// Each match may become the replacement, with the whole match for each reference to a group.
 	length := 0
 	references := strings.Count(replacement, "$")
-	if worst := (len(s)+1)*len(replacement) + references*len(s); worst > argumentFactor*int(l) {
+	worstCase := (len(s)+1)*len(replacement) + references*len(s) // with a match at every position
+	if worstCase > argumentFactor*int(l) {
+		// This pass only measures the actual matches.
 		re.ReplaceAllStringFunc(s, func(match string) string {
 			length += len(replacement) + references*len(match)
 			return ""

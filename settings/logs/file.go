@@ -36,6 +36,7 @@ type logFile struct {
 func open(path, name string, r Rotation) (*logFile, error) {
 	info, err := os.Stat(path)
 	if err != nil && strings.HasSuffix(path, "/") {
+		// A trailing slash asks for a directory. If that fails, opening the file reports an error.
 		err = os.MkdirAll(path, 0o750)
 		info, _ = os.Stat(path)
 	}
@@ -73,8 +74,9 @@ func (l *logFile) Write(line []byte) (int, error) {
 
 	isFull := l.rotation.Bytes > 0 && l.size+int64(len(line)) > l.rotation.Bytes
 	isOld := l.rotation.Every > 0 && time.Since(l.opened) >= l.rotation.Every
-	due := isFull || isOld
-	if due && reopenErr == nil && l.size > 0 && atomicfile.CheckRegular(l.path) == nil { // never rename /dev/stdout
+	isDue := isFull || isOld
+	shouldRotate := isDue && reopenErr == nil && l.size > 0
+	if shouldRotate && atomicfile.CheckRegular(l.path) == nil { // never rename /dev/stdout
 		if err := l.rotate(); err != nil {
 			fmt.Fprintln(os.Stderr, "log_file cannot be rotated:", err)
 		}

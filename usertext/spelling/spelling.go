@@ -24,6 +24,7 @@ func Closest(typed string, names []string) (closest []string) {
 	}
 
 	typed = strings.ReplaceAll(strings.ToLower(typed), "_", "-")
+	// Allow two edits, and one more for every eight letters, but never enough to delete the whole word.
 	limit := min(len(typed)-1, 2+len(typed)/8)
 	for _, name := range names {
 		if d := distance(typed, name); d < limit {

@@ -33,7 +33,8 @@ func Run(t *testing.T, sealed int32, unsealed http.Handler, test func(*testing.T
 		t.Run(protocol, func(t *testing.T) {
 			s := &Service{Server: httptest.NewUnstartedServer(route(unsealed))}
 			s.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context {
-				return context.WithValue(ctx, sealedKey{}, s.Connections.Add(1) <= sealed)
+				reachesSealedPod := s.Connections.Add(1) <= sealed
+				return context.WithValue(ctx, sealedKey{}, reachesSealedPod)
 			}
 			s.start(t, protocol)
 			test(t, s)
