@@ -71,8 +71,8 @@ func ParseHostPort(s string) (string, error) {
 // Address decodes "host:port" with ParseHostPort.
 func Address(to *string) Setter { return Parsed(to, ParseHostPort) }
 
-// bracketed matches an IPv6 address and port without brackets, which is what "http://$(POD_IP):8200" expands to in a pod.
-var bracketed = regexp.MustCompile(`^(https?://)([0-9A-Fa-f]*:[0-9A-Fa-f:.]*):([0-9]+)/?$`)
+// unbracketedIPv6 matches an IPv6 address and port without brackets, which is what "http://$(POD_IP):8200" expands to in a pod.
+var unbracketedIPv6 = regexp.MustCompile(`^(https?://)([0-9A-Fa-f]*:[0-9A-Fa-f:.]*):([0-9]+)/?$`)
 
 // ParseBaseURL expands and checks a node's address, which is a scheme, a host and maybe a port.
 func ParseBaseURL(s string) (string, error) {
@@ -81,7 +81,7 @@ func ParseBaseURL(s string) (string, error) {
 		return "", err
 	}
 
-	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
+	s = unbracketedIPv6.ReplaceAllString(s, "$1[$2]:$3")
 	u, err := url.Parse(s)
 	if err != nil || !isBaseURL(u) {
 		return "", errors.New("must be a full URL, such as https://vault-0.example.com:8200")

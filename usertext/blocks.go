@@ -26,9 +26,9 @@ type Block struct {
 	trust []byte // OpenSSL's trust settings, DER; empty if there are none
 }
 
-// remains matches what is left of a block whose BEGIN line is lost or mistyped: a marker with any dash, or two lines of base64.
+// blockFragment matches what is left of a block whose BEGIN line is lost or mistyped: a marker with any dash, or two lines of base64.
 // It does not match headings such as "--BEGIN OUR CAS--", or fingerprints.
-var remains = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) ([A-Z0-9]+ )*(CERTIFICATE|CRL|KEY|PKCS7|CMS)\b|` +
+var blockFragment = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) ([A-Z0-9]+ )*(CERTIFICATE|CRL|KEY|PKCS7|CMS)\b|` +
 	`^[ \t]*[A-Za-z0-9+/]{64}([A-Za-z0-9+/]{12})?[ \t]*\n[ \t]*[A-Za-z0-9+/]*[g-zG-Z][A-Za-z0-9+/]*=*[ \t]*$`)
 
 // Blocks returns the PEM blocks in text, which may have any form that PEM accepts. It ignores the text around them, and
@@ -36,35 +36,35 @@ var remains = regexp.MustCompile(`(?m)\p{Pd}(BEGIN|END) ([A-Z0-9]+ )*(CERTIFICAT
 // error about the first of the others. Errors quote nothing but labels.
 func Blocks(text string) ([]Block, error) {
 	var blocks []Block
-	var first error
-	fail := func(n int, cause error) { first = cmp.Or(first, fmt.Errorf("PEM block %d %w", n, cause)) }
+	var firstErr error
+	fail := func(n int, cause error) { firstErr = cmp.Or(firstErr, fmt.Errorf("PEM block %d %w", n, cause)) }
 
 	for n, part := range strings.Split(string(PEM(text)), pemBegin) {
 		after := []byte(part)
 		if n > 0 { // part 0 is the text before the first block
-			var read *pem.Block
-			read, after = pem.Decode([]byte(pemBegin + part))
-			if read == nil {
+			var decoded *pem.Block
+			decoded, after = pem.Decode([]byte(pemBegin + part))
+			if decoded == nil {
 				fail(n, whyUnreadable(part))
 				continue
 			}
 
-			if b, err := normalizeBlock(read); err != nil {
+			if b, err := normalizeBlock(decoded); err != nil {
 				fail(n, err)
 			} else if !strings.HasSuffix(b.Type, " PARAMETERS") {
 				blocks = append(blocks, b)
 			}
 		}
 
-		if remains.Match(after) { // the next block has lost its BEGIN line
+		if blockFragment.Match(after) { // the next block has lost its BEGIN line
 			fail(n+1, ErrDamaged)
 		}
 	}
 
-	if len(blocks) == 0 && first == nil {
-		first = errors.New("there is no PEM block: a PEM block starts with a line such as -----BEGIN CERTIFICATE-----")
+	if len(blocks) == 0 && firstErr == nil {
+		firstErr = errors.New("there is no PEM block: a PEM block starts with a line such as -----BEGIN CERTIFICATE-----")
 	}
-	return blocks, first
+	return blocks, firstErr
 }
 
 func whyUnreadable(part string) error {
@@ -75,8 +75,8 @@ func whyUnreadable(part string) error {
 }
 
 // normalizeBlock normalizes a block's type, and rejects blocks that are too large or must be converted first.
-func normalizeBlock(read *pem.Block) (Block, error) {
-	b := Block{Block: *read}
+func normalizeBlock(decoded *pem.Block) (Block, error) {
+	b := Block{Block: *decoded}
 	switch {
 	case b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):
 		return b, ErrEncrypted

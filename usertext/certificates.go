@@ -53,7 +53,7 @@ func (b Block) TrustedFor(p Purpose) bool {
 // Certificates returns the certificates in text that are trusted for the purpose. Like Blocks, it returns them along with an
 // error about the first thing that it left out, such as a private key.
 func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
-	blocks, first := Blocks(text)
+	blocks, firstErr := Blocks(text)
 
 	var certs []*x509.Certificate
 	for n, b := range blocks {
@@ -69,9 +69,9 @@ func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
 		default:
 			certs = append(certs, cert)
 		}
-		first = cmp.Or(first, err)
+		firstErr = cmp.Or(firstErr, err)
 	}
-	return certs, first
+	return certs, firstErr
 }
 
 // CertPool returns the CAs in text. One usable certificate is enough, as for crypto/x509: leaving out the rest only narrows trust.

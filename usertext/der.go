@@ -10,7 +10,7 @@ import (
 // fromDER converts DER, or its base64 without BEGIN and END lines, to PEM. It returns nil for anything else.
 func fromDER(text string) []byte {
 	der := []byte(text)
-	if trimmed := strings.TrimSpace(strings.TrimPrefix(text, mark)); strings.HasPrefix(trimmed, "M") { // a SEQUENCE in base64
+	if trimmed := strings.TrimSpace(strings.TrimPrefix(text, byteOrderMark)); strings.HasPrefix(trimmed, "M") { // a SEQUENCE in base64
 		var err error
 		der, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(trimmed), ""))
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 // Object parses exactly one JSON object, keeping numbers as written. Errors give the line and the cause, but never the content, which is
 // usually a secret.
 func Object(text string) (map[string]any, error) {
-	text = strings.TrimPrefix(text, mark)
+	text = strings.TrimPrefix(text, byteOrderMark)
 	if strings.TrimSpace(text) == "" {
 		return nil, errors.New("the input is empty, but must be an object such as {\"key\": \"value\"}")
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// odd lists characters that web pages and word processors substitute for ordinary ones, with advice for each.
-var odd = []struct{ characters, cause string }{
+// oddCharacters lists characters that web pages and word processors substitute for ordinary ones, with advice for each.
+var oddCharacters = []struct{ characters, cause string }{
 	{"\u00a0\u2002\u2003\u2007\u2009\u202f\u3000", "a special space character: use an ordinary space"},
 	{"“”„‟«»", `a typographic quote: replace it with a straight double quote (")`},
 	{"‘’‚", "a typographic quote: replace it with a straight quote"},
@@ -21,7 +21,7 @@ func Explain(err error, text string, line int) error {
 	if line < 1 || line > len(lines) {
 		return err
 	}
-	for _, o := range odd {
+	for _, o := range oddCharacters {
 		if strings.ContainsAny(lines[line-1], o.characters) {
 			return fmt.Errorf("%w: the line has %s", err, o.cause)
 		}

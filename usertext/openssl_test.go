@@ -54,8 +54,9 @@ openssl crl -in v1.crl -text | grep 'Version 1'`)
 func saved(text string) map[string]string {
 	bare := strings.TrimSpace(text)
 	return map[string]string{
-		"unchanged": text, "CRLF": strings.ReplaceAll(text, "\n", "\r\n"), "a mark": mark + text, "no last newline": bare, "a mark and no last newline": mark + bare,
-		"indented": "  " + strings.ReplaceAll(text, "\n", "\n  "), "comments": "# first\n" + text + "# last", "quoted": `"` + bare + `"`,
+		"unchanged": text, "CRLF": strings.ReplaceAll(text, "\n", "\r\n"), "a mark": byteOrderMark + text, "no last newline": bare,
+		"a mark and no last newline": byteOrderMark + bare,
+		"indented":                   "  " + strings.ReplaceAll(text, "\n", "\n  "), "comments": "# first\n" + text + "# last", "quoted": `"` + bare + `"`,
 	}
 }
 

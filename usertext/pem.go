@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	pemBegin = "-----BEGIN "
-	pemEnd   = "-----END "
-	pemRule  = "-----"
-	encoded  = "LS0tLS1CRUdJTi" // how "-----BEGIN" begins in base64
+	pemBegin    = "-----BEGIN "
+	pemEnd      = "-----END "
+	pemDashes   = "-----"
+	base64Begin = "LS0tLS1CRUdJTi" // how "-----BEGIN" begins in base64
 )
 
 // commentedOut matches a block with a # before each of its lines.
@@ -32,12 +32,12 @@ func PEM[T ~string](text T) []byte {
 	}
 
 	rest := Lines(string(text))
-	if trimmed := strings.TrimSpace(rest); strings.HasPrefix(trimmed, encoded) {
+	if trimmed := strings.TrimSpace(rest); strings.HasPrefix(trimmed, base64Begin) {
 		if decoded, err := base64.StdEncoding.DecodeString(trimmed); err == nil {
 			rest = Lines(string(decoded))
 		}
 	}
-	if strings.Contains(rest, pemRule+`\n`) || strings.Contains(rest, pemRule+`\r\n`) {
+	if strings.Contains(rest, pemDashes+`\n`) || strings.Contains(rest, pemDashes+`\r\n`) {
 		rest = strings.NewReplacer(`\r\n`, "\n", `\n`, "\n").Replace(rest)
 	}
 	if strings.Contains(rest, "#") {
@@ -70,9 +70,9 @@ func cutBlock(text string) (before, block, after string) {
 	}
 
 	before, rest := text[:begin], text[begin:]
-	label, _, hasLabel := strings.Cut(rest[len(pemBegin):], pemRule)
-	beginLine := pemBegin + label + pemRule
-	endLine := pemEnd + label + pemRule
+	label, _, hasLabel := strings.Cut(rest[len(pemBegin):], pemDashes)
+	beginLine := pemBegin + label + pemDashes
+	endLine := pemEnd + label + pemDashes
 	bodyEnd := strings.Index(rest, endLine)
 	if !hasLabel || bodyEnd < len(beginLine) { // the END line may be missing, or overlap the BEGIN line
 		return text, "", ""

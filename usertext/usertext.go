@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 )
 
-const mark = "\ufeff" // the byte-order mark, in UTF-8
+const byteOrderMark = "\ufeff" // the byte-order mark, in UTF-8
 
 // Decode converts UTF-8 or UTF-16 to UTF-8 without a byte-order mark. Errors locate invalid input without quoting it.
 func Decode(content []byte) (string, error) {
@@ -22,7 +22,7 @@ func Decode(content []byte) (string, error) {
 	if !utf8.Valid(content) {
 		return "", notUTF8(content)
 	}
-	return strings.TrimPrefix(string(content), mark), nil
+	return strings.TrimPrefix(string(content), byteOrderMark), nil
 }
 
 // utf16Order returns the byte order of UTF-16 text, or nil for other content. Without a byte-order mark, it detects text that begins with
@@ -57,7 +57,7 @@ func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
 		return "", fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", lastLineNumber(text[:i]))
 	}
-	return strings.TrimPrefix(text, mark), nil
+	return strings.TrimPrefix(text, byteOrderMark), nil
 }
 
 // notUTF8 returns the error for content, which must contain invalid UTF-8.
@@ -83,7 +83,7 @@ func lastLineNumber(text string) int { return strings.Count(Lines(text), "\n") +
 
 // Lines converts all line endings to \n, and drops a byte-order mark.
 func Lines(text string) string {
-	text = strings.TrimPrefix(text, mark)
+	text = strings.TrimPrefix(text, byteOrderMark)
 	if !strings.Contains(text, "\r") {
 		return text
 	}

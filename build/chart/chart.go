@@ -31,20 +31,20 @@ var (
 // Files returns the files of a chart, Chart.yaml first, with the given version as their image tag.
 func Files(root, name, version string) ([]tgz.File, error) {
 	dir := filepath.Join(root, "charts", name)
-	description, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
+	chartYAML, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
 	if err != nil {
 		return nil, err
 	}
 
-	app := appVersion.FindSubmatch(description)
-	if app == nil || !chartVersion.Match(description) {
+	app := appVersion.FindSubmatch(chartYAML)
+	if app == nil || !chartVersion.Match(chartYAML) {
 		return nil, errors.New(dir + "/Chart.yaml must set both version and appVersion")
 	}
 	oldVersion := string(app[1])
 
-	description = chartVersion.ReplaceAll(description, []byte("version: "+Version(version)))
-	description = appVersion.ReplaceAll(description, []byte("appVersion: "+version))
-	files := []tgz.File{{Name: name + "/Chart.yaml", Mode: 0o644, Content: description}} // Helm expects this file first
+	chartYAML = chartVersion.ReplaceAll(chartYAML, []byte("version: "+Version(version)))
+	chartYAML = appVersion.ReplaceAll(chartYAML, []byte("appVersion: "+version))
+	files := []tgz.File{{Name: name + "/Chart.yaml", Mode: 0o644, Content: chartYAML}} // Helm expects this file first
 
 	ignored, err := os.ReadFile(filepath.Join(dir, ".helmignore"))
 	if err != nil {

@@ -105,7 +105,7 @@ Dir::Cache::srcpkgcache "srcpkgcache.bin";
 		os.WriteFile(a.dir+"/apt.conf", []byte(config), 0o644))
 }
 
-func (a apt) get(ctx context.Context, dir string, args ...string) (string, error) {
+func (a apt) runAptGet(ctx context.Context, dir string, args ...string) (string, error) {
 	return program.Output(ctx, dir, "apt-get", append(args, "-q", "-c", a.dir+"/apt.conf")...)
 }
 
@@ -118,7 +118,7 @@ func (a apt) fetch(ctx context.Context) (packages, error) {
 		}
 	}
 
-	log, err := a.get(ctx, a.dir, "update")
+	log, err := a.runAptGet(ctx, a.dir, "update")
 	if err != nil {
 		return packages{}, err
 	}
@@ -155,7 +155,7 @@ var aptURI = regexp.MustCompile(`(?m)^'[^']*' (\S+) \d+ (SHA(?:256|512):[0-9a-f]
 // download gets one package, unless it is cached.
 func (a apt) download(ctx context.Context, name string) (deb, error) {
 	// In the packages' directory, apt would print nothing for a cached file.
-	listed, err := a.get(ctx, a.dir, "download", "--print-uris", name)
+	listed, err := a.runAptGet(ctx, a.dir, "download", "--print-uris", name)
 	if err != nil {
 		return deb{}, err
 	}
@@ -174,7 +174,7 @@ func (a apt) download(ctx context.Context, name string) (deb, error) {
 	if err := os.RemoveAll(file); err != nil {
 		return deb{}, err
 	}
-	if _, err := a.get(ctx, filepath.Dir(file), "download", name); err != nil {
+	if _, err := a.runAptGet(ctx, filepath.Dir(file), "download", name); err != nil {
 		return deb{}, err
 	}
 	if err := verifyChecksum(file, checksum); err != nil {

@@ -125,7 +125,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	}
 
 	if slices.Contains(o.systems, "linux") {
-		plugins, err := o.pkcs11Archives(ctx, src, work, progress)
+		plugins, err := o.buildPKCS11Archives(ctx, src, work, progress)
 		if err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	}
 	programs = append(programs, operator...)
 
-	if err := writeBill(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, programs); err != nil {
+	if err := writeSBOM(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, programs); err != nil {
 		return err
 	}
 
@@ -185,4 +185,4 @@ func (o options) buildPlatform(ctx context.Context, src program.Source, system, 
 	return p, o.buildPackages(ctx, src, arch, dir, "deb", "rpm", "apk")
 }
 
-func epoch(at time.Time) string { return fmt.Sprintf("SOURCE_DATE_EPOCH=%d", at.Unix()) }
+func sourceDateEnv(at time.Time) string { return fmt.Sprintf("SOURCE_DATE_EPOCH=%d", at.Unix()) }

@@ -31,7 +31,7 @@ func (o options) buildPackages(ctx context.Context, src program.Source, arch, di
 		cmd := exec.CommandContext(ctx, "go", "run", nfpm, "package",
 			"--config", "build/package/nfpm.yaml", "--packager", kind, "--target", out+"/")
 		cmd.Dir = src.Root
-		cmd.Env = append(os.Environ(), "VERSION="+release, "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, epoch(src.Created))
+		cmd.Env = append(os.Environ(), "VERSION="+release, "PRERELEASE="+prerelease, "ARCH="+arch, "FILES="+dir, sourceDateEnv(src.Created))
 		if text, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build the %s package: %w\n%s", kind, err, text)
 		}

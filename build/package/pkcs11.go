@@ -14,9 +14,9 @@ import (
 
 const pkcs11Plugin = "strongroom-kms-pkcs11"
 
-// pkcs11Archives builds the Linux archives of the pkcs11 seal plugin, and returns the binaries. The plugin needs glibc, so the server's
-// packages omit it. An architecture without a C compiler is skipped with a message.
-func (o options) pkcs11Archives(ctx context.Context, src program.Source, work string, progress io.Writer) ([]program.Program, error) {
+// buildPKCS11Archives builds the Linux archives of the pkcs11 seal plugin, and returns the binaries. The plugin needs glibc, so the
+// server's packages omit it. An architecture without a C compiler is skipped with a message.
+func (o options) buildPKCS11Archives(ctx context.Context, src program.Source, work string, progress io.Writer) ([]program.Program, error) {
 	var plugins []program.Program
 	for _, arch := range o.architectures {
 		fmt.Fprintf(progress, "compiling %s for linux/%s\n", pkcs11Plugin, arch)
@@ -29,7 +29,7 @@ func (o options) pkcs11Archives(ctx context.Context, src program.Source, work st
 			return nil, err
 		}
 
-		if err := o.pkcs11Archive(ctx, src, p, arch); err != nil {
+		if err := o.writePKCS11Archive(ctx, src, p, arch); err != nil {
 			return nil, err
 		}
 		plugins = append(plugins, p)
@@ -37,7 +37,7 @@ func (o options) pkcs11Archives(ctx context.Context, src program.Source, work st
 	return plugins, nil
 }
 
-func (o options) pkcs11Archive(ctx context.Context, src program.Source, p program.Program, arch string) error {
+func (o options) writePKCS11Archive(ctx context.Context, src program.Source, p program.Program, arch string) error {
 	binary, binaryErr := os.ReadFile(p.Path)
 	licence, licenceErr := os.ReadFile(filepath.Join(src.Root, "LICENSE"))
 	notices, noticesErr := src.Licences(ctx, p)

@@ -36,7 +36,7 @@ func TestPKCS11WithoutCompiler(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	var progress strings.Builder
 	o := options{architectures: []string{"amd64", "arm64"}}
-	plugins, err := o.pkcs11Archives(t.Context(), program.Source{}, t.TempDir(), &progress)
+	plugins, err := o.buildPKCS11Archives(t.Context(), program.Source{}, t.TempDir(), &progress)
 	if err != nil || len(plugins) > 0 || !strings.Contains(progress.String(), "install gcc-aarch64-linux-gnu") || !strings.Contains(progress.String(), "install gcc-x86-64-linux-gnu") {
 		t.Errorf("%v, %v\n%s", plugins, err, &progress)
 	}

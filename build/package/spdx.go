@@ -72,9 +72,9 @@ var notInIdentifier = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 
 func identifier(name string) string { return "SPDXRef-" + notInIdentifier.ReplaceAllString(name, "-") }
 
-// writeBill writes the SBOM: the modules in each binary's build info, and the packages in the web UI. A binary that was built for several
+// writeSBOM writes the SBOM: the modules in each binary's build info, and the packages in the web UI. A binary that was built for several
 // platforms is listed once.
-func writeBill(ctx context.Context, path string, src program.Source, version string, programs []program.Program) error {
+func writeSBOM(ctx context.Context, path string, src program.Source, version string, programs []program.Program) error {
 	d := document{
 		Version:     "SPDX-2.3",
 		DataLicense: "CC0-1.0",
@@ -86,12 +86,12 @@ func writeBill(ctx context.Context, path string, src program.Source, version str
 	d.Creation.Creators = []string{"Tool: strongroom-build-package"}
 
 	for _, p := range programs {
-		own := newComponent(filepath.Base(p.Path), version, "MPL-2.0")
-		d.add(own, "SPDXRef-DOCUMENT", "DESCRIBES")
+		binary := newComponent(filepath.Base(p.Path), version, "MPL-2.0")
+		d.add(binary, "SPDXRef-DOCUMENT", "DESCRIBES")
 
 		library := newComponent("stdlib", strings.TrimPrefix(p.Info.GoVersion, "go"), "BSD-3-Clause")
 		library.References = purl("golang", "stdlib", library.Version)
-		d.add(library, own.ID, "CONTAINS")
+		d.add(library, binary.ID, "CONTAINS")
 
 		modules, err := src.Modules(ctx, p)
 		if err != nil {
@@ -104,7 +104,7 @@ func writeBill(ctx context.Context, path string, src program.Source, version str
 			}
 			module := newComponent(m.Path, m.Version, licence)
 			module.References = purl("golang", m.Path, m.Version)
-			d.add(module, own.ID, "CONTAINS")
+			d.add(module, binary.ID, "CONTAINS")
 		}
 	}
 

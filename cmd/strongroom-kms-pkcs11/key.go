@@ -107,9 +107,9 @@ func (s *session) encrypt(k key, plaintext, aad []byte) (*wrapping.BlobInfo, err
 		// Some tokens, such as AWS CloudHSM, accept only a zeroed buffer, and generate the nonce into it.
 		// If it stays zero, the ciphertext is discarded: that nonce would repeat.
 		zero := make([]byte, gcmNonceSize)
-		ciphertext, used, retryErr := s.encryptGCM(k, zero, plaintext, aad)
-		if retryErr == nil && !bytes.Equal(used, zero) {
-			blob.Ciphertext, blob.Iv = ciphertext, used
+		ciphertext, usedNonce, retryErr := s.encryptGCM(k, zero, plaintext, aad)
+		if retryErr == nil && !bytes.Equal(usedNonce, zero) {
+			blob.Ciphertext, blob.Iv = ciphertext, usedNonce
 			return blob, nil
 		}
 	}
@@ -117,7 +117,7 @@ func (s *session) encrypt(k key, plaintext, aad []byte) (*wrapping.BlobInfo, err
 }
 
 // encryptGCM also returns the nonce that was used, because some tokens replace it with their own.
-func (s *session) encryptGCM(k key, nonce, plaintext, aad []byte) (ciphertext, used []byte, err error) {
+func (s *session) encryptGCM(k key, nonce, plaintext, aad []byte) (ciphertext, usedNonce []byte, err error) {
 	params := pkcs11.NewGCMParams(nonce, aad, gcmTagBits)
 	defer params.Free()
 	ciphertext, err = s.encryptOnToken(pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params), k.handle, plaintext)
@@ -139,7 +139,7 @@ func (s *session) encryptOnToken(m *pkcs11.Mechanism, object pkcs11.ObjectHandle
 func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 	// Prefer the private key's attributes: anybody may be able to create a public key with the same label.
 	public := s.readPublicKey(k.handle)
-	var object pkcs11.ObjectHandle
+	var publicHandle pkcs11.ObjectHandle
 	if public == nil || s.config.EncryptOnToken {
 		handle, found, err := s.findObject(k.name, pkcs11.CKO_PUBLIC_KEY, pkcs11.CKK_RSA)
 		if err != nil {
@@ -153,7 +153,7 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: "+
 				"import the public key with the same label and ID", k.name.Describe())
 		}
-		public, object = stored, handle
+		public, publicHandle = stored, handle
 	}
 
 	if bits := public.N.BitLen(); bits < minRSABits {
@@ -161,7 +161,7 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 	}
 
 	if s.config.EncryptOnToken {
-		return s.encryptOnToken(oaep(s.config.OAEPHash), object, plaintext)
+		return s.encryptOnToken(oaep(s.config.OAEPHash), publicHandle, plaintext)
 	}
 	return rsa.EncryptOAEP(s.config.OAEPHash.New(), rand.Reader, public, plaintext, nil)
 }

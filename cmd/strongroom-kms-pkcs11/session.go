@@ -67,7 +67,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return err
 	}
 	err = lib.Initialize()
-	if err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
+	if err != nil && !hasErrorCode(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
 		return status.Errorf(codeUnreachable, "cannot initialize the library: %v; check the library's own configuration, "+
 			"and use env in the plugin block to set the library's environment variables", err)
 	}
@@ -89,10 +89,10 @@ func (w *wrapper) withSession(use func(*session) error) error {
 
 	err = lib.Login(handle, pkcs11.CKU_USER, w.config.PIN)
 	switch {
-	case is(err, pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE):
+	case hasErrorCode(err, pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE):
 		w.wrongPIN = status.Errorf(codeRefused, "the token %q rejected the PIN (%v)", token.Label, err)
 		return w.wrongPIN
-	case err != nil && !is(err, pkcs11.CKR_USER_ALREADY_LOGGED_IN):
+	case err != nil && !hasErrorCode(err, pkcs11.CKR_USER_ALREADY_LOGGED_IN):
 		return tokenError("log in", err)
 	}
 	defer lib.Logout(handle)
@@ -154,18 +154,18 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 	return slot, token, nil
 }
 
-func is(err error, codes ...pkcs11.Error) bool {
+func hasErrorCode(err error, codes ...pkcs11.Error) bool {
 	var code pkcs11.Error
 	return errors.As(err, &code) && slices.Contains(codes, code)
 }
 
 func tokenError(action string, err error) error {
 	switch {
-	case is(err, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_EXPIRED, pkcs11.CKR_USER_PIN_NOT_INITIALIZED):
+	case hasErrorCode(err, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_EXPIRED, pkcs11.CKR_USER_PIN_NOT_INITIALIZED):
 		return status.Errorf(codeRefused, "%s: %v; set the PIN again with the token vendor's tools", action, err)
-	case is(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_USER_NOT_LOGGED_IN, pkcs11.CKR_FUNCTION_REJECTED):
+	case hasErrorCode(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_USER_NOT_LOGGED_IN, pkcs11.CKR_FUNCTION_REJECTED):
 		return status.Errorf(codeRefused, "%s: %v; the key must allow this user to encrypt and decrypt", action, err)
-	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID,
+	case hasErrorCode(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID,
 		pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):
 		return status.Errorf(codeSettings, "%s: %v; check that the token supports the mechanism. "+
 			"Some tokens support RSA only with rsa_oaep_hash = \"sha1\"", action, err)

@@ -72,15 +72,15 @@ type schemaDiff struct {
 
 // err returns nil if nothing is missing.
 func (d schemaDiff) err() error {
-	const named = 5
+	const maxListed = 5
 	missing := slices.Concat(d.kinds, d.fields)
 	if len(missing) == 0 {
 		return nil
 	}
 
-	text := strings.Join(missing[:min(named, len(missing))], ", ")
-	if len(missing) > named {
-		text += fmt.Sprintf(" and %d more", len(missing)-named)
+	text := strings.Join(missing[:min(maxListed, len(missing))], ", ")
+	if len(missing) > maxListed {
+		text += fmt.Sprintf(" and %d more", len(missing)-maxListed)
 	}
 	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs these CRDs. "+
 		"Then either upgrade the Helm release with hooks enabled, or run: strongroom-operator crds apply", text)

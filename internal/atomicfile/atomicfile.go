@@ -80,13 +80,13 @@ func CheckRegular(path string) error {
 	switch {
 	case info.IsDir():
 		return fmt.Errorf("%s is a directory: specify a file in it", path)
-	case !info.Mode().IsRegular() || descriptor.MatchString(target):
+	case !info.Mode().IsRegular() || fileDescriptorPath.MatchString(target):
 		return fmt.Errorf("%s is a device, pipe or socket: specify a regular file", path)
 	}
 	return nil
 }
 
-var descriptor = regexp.MustCompile(`^(/proc/[^/]+/|/dev/)?fd/\d+$`)
+var fileDescriptorPath = regexp.MustCompile(`^(/proc/[^/]+/|/dev/)?fd/\d+$`)
 
 // IsNull reports whether path leads to the null device, under any name.
 func IsNull(path string) bool {

@@ -43,25 +43,25 @@ type options struct {
 
 func (o *options) flags(f *flag.FlagSet) {
 	s := &o.spec.Server
-	text := func(into *string, name, variable, fallback, usage string) {
+	stringFlag := func(into *string, name, variable, fallback, usage string) {
 		f.StringVar(into, name, cmp.Or(os.Getenv(variable), fallback), usage+" ("+variable+")")
 	}
 
-	text(&s.Address, "vault-addr", "VAULT_ADDR", "https://127.0.0.1:8200", "`URL` of the server")
-	text(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to use")
-	text(&s.CACert, "vault-tls-ca-cert", "VAULT_CACERT", "", "PEM `file` with the CA that signed the server's certificate")
-	text(&s.CAPath, "vault-tls-ca-directory", "VAULT_CAPATH", "", "`directory` of PEM files with CA certificates")
-	text(&s.ServerName, "vault-tls-server-name", "VAULT_TLS_SERVER_NAME", "", "host `name` to expect in the server's certificate")
-	text(&s.ClientCert, "vault-tls-client-cert", "VAULT_CLIENT_CERT", "", "PEM `file` with the client certificate for TLS")
-	text(&s.ClientKey, "vault-tls-client-key", "VAULT_CLIENT_KEY", "", "PEM `file` with the private key of the client certificate")
+	stringFlag(&s.Address, "vault-addr", "VAULT_ADDR", "https://127.0.0.1:8200", "`URL` of the server")
+	stringFlag(&s.Namespace, "vault-namespace", "VAULT_NAMESPACE", "", "`namespace` to use")
+	stringFlag(&s.CACert, "vault-tls-ca-cert", "VAULT_CACERT", "", "PEM `file` with the CA that signed the server's certificate")
+	stringFlag(&s.CAPath, "vault-tls-ca-directory", "VAULT_CAPATH", "", "`directory` of PEM files with CA certificates")
+	stringFlag(&s.ServerName, "vault-tls-server-name", "VAULT_TLS_SERVER_NAME", "", "host `name` to expect in the server's certificate")
+	stringFlag(&s.ClientCert, "vault-tls-client-cert", "VAULT_CLIENT_CERT", "", "PEM `file` with the client certificate for TLS")
+	stringFlag(&s.ClientKey, "vault-tls-client-key", "VAULT_CLIENT_KEY", "", "PEM `file` with the private key of the client certificate")
 	skip, _ := strconv.ParseBool(os.Getenv("VAULT_SKIP_VERIFY"))
 	f.BoolVar(&s.SkipVerify, "vault-tls-skip-verify", skip, "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
 
 	f.StringVar(&o.spec.Mount, "vault-mount", "kubernetes", "`path` of the auth method that pods log in with")
 	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; an empty address disables the endpoint")
 
-	f.BoolFunc("debug", "the same as -log-level=debug", func(text string) error {
-		on, err := strconv.ParseBool(text)
+	f.BoolFunc("debug", "the same as -log-level=debug", func(stringFlag string) error {
+		on, err := strconv.ParseBool(stringFlag)
 		if on {
 			o.log.Level = "debug"
 		}

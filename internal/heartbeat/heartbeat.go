@@ -203,8 +203,8 @@ func (s *Sender) notify(ctx context.Context, problems []problem) {
 		s.state.notifiedAt = time.Now()
 	}
 
-	hasNews := slices.ContainsFunc(problems, func(p problem) bool { return !slices.Contains(s.state.notified, p) })
-	if !hasNews && s.state.failureErr == nil {
+	hasNewProblem := slices.ContainsFunc(problems, func(p problem) bool { return !slices.Contains(s.state.notified, p) })
+	if !hasNewProblem && s.state.failureErr == nil {
 		return
 	}
 

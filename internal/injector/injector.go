@@ -117,8 +117,8 @@ func (i *Injector) run(ctx context.Context) error {
 	mux.HandleFunc("POST /mutate", i.mutate)
 	// The TLS handshake already proves that a certificate is loaded.
 	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {})
-	if i.options.metrics != "" {
-		mux.Handle("GET "+i.options.metrics, i.metrics)
+	if i.options.metricsPath != "" {
+		mux.Handle("GET "+i.options.metricsPath, i.metrics)
 	}
 
 	server := &http.Server{

@@ -40,7 +40,7 @@ type options struct {
 	minVersion        uint16
 	suites            []uint16
 	native            string // auto, true or false
-	metrics           string // URL path; empty disables metrics
+	metricsPath       string // URL path; empty disables metrics
 	caFile            string // CA that agents use to verify the server
 	ca                string // alternative to caFile: the CA certificate as PEM, which may be base64-encoded
 	skipImageCheck    bool
@@ -147,7 +147,7 @@ func (o *options) injectorOptions() []option {
 			set:    settings.Boolean(&o.skipImageCheck),
 			isBool: true,
 		},
-		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
+		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metricsPath)},
 		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
 		{
 			name:  "vault-cacert-bytes",

@@ -53,10 +53,10 @@ const MinTokenTTL = 10 * time.Minute
 // CreateAccountToken creates a token that is valid until it expires or its service account is deleted. granted is its lifetime, which
 // the API server may have shortened. It needs the verb create on serviceaccounts/token.
 func (c *Client) CreateAccountToken(
-	ctx context.Context, of Account, ttl time.Duration, audiences []string,
+	ctx context.Context, account Account, ttl time.Duration, audiences []string,
 ) (token string, granted time.Duration, err error) {
 	requestedSeconds := int64(ttl / time.Second)
-	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: requestedSeconds})
+	out, err := c.requestToken(ctx, account, tokenSpec{Audiences: audiences, Seconds: requestedSeconds})
 
 	granted = ttl
 	wasShortened := out.Spec.Seconds > 0 && out.Spec.Seconds < requestedSeconds
@@ -66,14 +66,14 @@ func (c *Client) CreateAccountToken(
 	return out.Status.Token, granted, err
 }
 
-func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (tokenRequest, error) {
+func (c *Client) requestToken(ctx context.Context, account Account, spec tokenSpec) (tokenRequest, error) {
 	var out tokenRequest
 	err := c.ask(ctx, question{
 		method: http.MethodPost,
 		body:   tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec},
 		limit:  maxReview,
-		path:   "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
-		what:   "create a token for the service account " + of.Namespace + "/" + of.Name,
+		path:   "/api/v1/namespaces/" + url.PathEscape(account.Namespace) + "/serviceaccounts/" + url.PathEscape(account.Name) + "/token",
+		what:   "create a token for the service account " + account.Namespace + "/" + account.Name,
 		role:   "the service account that requests the token needs a ClusterRole with the verb create on serviceaccounts/token",
 	}, &out)
 	if err != nil {

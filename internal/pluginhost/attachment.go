@@ -55,8 +55,8 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 
 	start := time.Now()
 	deadline := start.Add(a.timeouts.Call)
-	if own, ok := ctx.Deadline(); ok && own.Before(deadline) {
-		deadline = own
+	if callerDeadline, ok := ctx.Deadline(); ok && callerDeadline.Before(deadline) {
+		deadline = callerDeadline
 	}
 	ctx, cancel := context.WithDeadline(a.worker.ctx, deadline)
 	defer cancel()
@@ -70,14 +70,14 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 
 	replied := len(header)+len(trailer) > 0
 	took := time.Since(start)
-	late := !time.Now().Before(deadline)
-	return a.explain(status.Convert(err), replied, took, late)
+	pastDeadline := !time.Now().Before(deadline)
+	return a.handleFailure(status.Convert(err), replied, took, pastDeadline)
 }
 
-// explain classifies a failed call, and marks a hung instance for restart.
-func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration, late bool) error {
+// handleFailure classifies a failed call, and marks a hung instance for restart.
+func (a *Attachment) handleFailure(s *status.Status, replied bool, took time.Duration, pastDeadline bool) error {
 	switch {
-	case late || s.Code() == codes.DeadlineExceeded:
+	case pastDeadline || s.Code() == codes.DeadlineExceeded:
 		if took >= a.timeouts.Hung { // its handler may never release a lock
 			a.Command.Log.Warn("a call to the plugin timed out; moving the affected mount or connection to a new process")
 			a.worker.retired.Store(true)

@@ -43,7 +43,7 @@ type attempt struct {
 	done       chan struct{} // closed when the other fields are set
 	attachment *Attachment   // nil after an error
 	err        error
-	at         time.Time
+	finishedAt time.Time
 }
 
 // Open returns an instance that is not yet started.
@@ -120,7 +120,7 @@ func (i *Instance) attachmentOrAttempt() (*Attachment, *attempt, error) {
 		if !isClosed(last.done) {
 			return nil, last, nil
 		}
-		if last.err != nil && time.Since(last.at) < i.pool.timeouts.Retry {
+		if last.err != nil && time.Since(last.finishedAt) < i.pool.timeouts.Retry {
 			return nil, nil, last.err
 		}
 		if last.err == nil && last.attachment.usable() {
@@ -140,7 +140,7 @@ func (i *Instance) beginAttempt() *attempt {
 	go func() {
 		<-previousStopped
 		next.attachment, next.err = i.start()
-		next.at = time.Now()
+		next.finishedAt = time.Now()
 		close(next.done)
 	}()
 	return next

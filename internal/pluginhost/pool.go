@@ -172,7 +172,7 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 		return
 	}
 
-	go p.ping(w, c)
+	go p.watchHealth(w, c)
 	select {
 	case <-w.ctx.Done():
 	case <-w.process.child.exited:
@@ -196,8 +196,8 @@ func multiplexes(ctx context.Context, process *Process) (bool, error) {
 	return supported.Value != 0, err
 }
 
-// ping kills a process that has stopped responding, or whose connection is lost.
-func (p *Pool) ping(w *worker, c Command) {
+// watchHealth kills a process that has stopped responding, or whose connection is lost.
+func (p *Pool) watchHealth(w *worker, c Command) {
 	for {
 		select {
 		case <-w.ctx.Done():

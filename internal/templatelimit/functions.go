@@ -102,11 +102,11 @@ const maxWidth = 1 << 24 // fmt ignores larger ones
 // %[1]s repeats an argument, so the size of the arguments does not bound the result.
 func (l Limit) Printf(format string, arguments ...any) (string, error) {
 	largest := Size{Nodes: 1}
-	star := 0 // the largest width that an argument could give to a *
+	starWidth := 0 // the largest width that an argument could give to a *
 	for _, argument := range arguments {
 		size := SizeOf(argument)
 		largest = Size{max(largest.Bytes, size.Bytes), max(largest.Nodes, size.Nodes)}
-		star = max(star, asWidth(argument))
+		starWidth = max(starWidth, asWidth(argument))
 	}
 
 	length := 0
@@ -114,7 +114,7 @@ func (l Limit) Printf(format string, arguments ...any) (string, error) {
 	for _, directive := range strings.Split(format, "%")[1:] {
 		fromVerb := strings.TrimLeft(directive, "+-# .*[]0123456789")
 		flags := strings.TrimSuffix(directive, fromVerb)
-		length += widthBound(flags, star) * largest.Nodes
+		length += widthBound(flags, starWidth) * largest.Nodes
 
 		// From the first index on, each verb may repeat the largest argument.
 		indexed = indexed || strings.Contains(flags, "[")

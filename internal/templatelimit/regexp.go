@@ -14,7 +14,7 @@ const (
 	maxUnicodeClasses = 256      // parsing allocates a table of several KiB for each
 	maxRegexpMemory   = 16 << 20 // of all patterns of one RegexpBudget
 	maxInstructions   = 10_000
-	maxGroupSlots     = 500_000   // instructions times groups: each thread of a search has its own copy of the groups
+	maxGroupSlots     = 500_000   // countInstructions times groups: each thread of a search has its own copy of the groups
 	quickSteps        = 5_000_000 // a search that cannot take more steps needs no deadline
 )
 
@@ -37,7 +37,7 @@ func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
 		return nil, err
 	}
 
-	n := instructions(tree)
+	n := countInstructions(tree)
 	size := compiledSize(tree, n)
 	if n > maxInstructions || n*tree.MaxCap() > maxGroupSlots || size > maxRegexpMemory {
 		return nil, errors.New("the regular expression is too large: use fewer groups and classes, or smaller counts in {n,m}")
@@ -81,14 +81,14 @@ func compiledSize(tree *syntax.Regexp, n int) int {
 	return baseBytes + n*instructionBytes + copies*runes*runeBytes
 }
 
-// instructions estimates the size of the compiled program.
-func instructions(tree *syntax.Regexp) int {
+// countInstructions estimates the size of the compiled program.
+func countInstructions(tree *syntax.Regexp) int {
 	n := 1
 	if tree.Op == syntax.OpLiteral {
 		n = len(tree.Rune)
 	}
 	for _, sub := range tree.Sub {
-		n += instructions(sub)
+		n += countInstructions(sub)
 	}
 	if tree.Op == syntax.OpRepeat {
 		n *= max(tree.Min, tree.Max, 1)
@@ -105,7 +105,7 @@ func CheckSearch(re *regexp.Regexp, s string, all bool, checkTime func() error) 
 		return err
 	}
 
-	steps := float64(instructions(tree)) * float64(len(s))
+	steps := float64(countInstructions(tree)) * float64(len(s))
 	// Each match starts with the prefix, and its search may read the rest of s. The search for a literal stops at its match.
 	if prefix, isLiteral := re.LiteralPrefix(); all && !isLiteral {
 		steps *= float64(strings.Count(s, prefix) + 1)

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	notYet  = "this release does not support it"
-	nothing = "this server has no such feature"
+	notYet        = "this release does not support it"
+	noSuchFeature = "this server has no such feature"
 )
 
 // Settings are the keys of the telemetry block
 // (https://developer.hashicorp.com/vault/docs/configuration/telemetry). path is where Prometheus scrapes the metrics.
 func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Setters {
 	disableHostname := true
-	var hostLabel, hostChosen bool
+	var hostLabel, disableHostnameIsSet bool
 	// The keys come in any order, so each one that affects the host name derives it again.
 	updateHost := func() {
 		o.Host = ""
@@ -30,7 +30,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 		o.HostInName = o.Host != "" && !hostLabel
 
 		o.StatsdHost = ""
-		if !hostChosen && len(o.Sinks) > 0 {
+		if !disableHostnameIsSet && len(o.Sinks) > 0 {
 			o.StatsdHost, _ = os.Hostname()
 		}
 	}
@@ -48,7 +48,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 		"usage_gauge_period":        settings.Duration(&o.UsagePeriod),
 		"disable_hostname": func(f settings.Field) error {
 			defer updateHost()
-			hostChosen = true
+			disableHostnameIsSet = true
 			return settings.Boolean(&disableHostname)(f)
 		},
 		"statsd_address":   sink(metrics.Sink{Network: "udp"}),
@@ -89,7 +89,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 		"check_instance_id", "check_search_tag", "check_tags", "check_display_name", "broker_id", "broker_select_tag"} {
 		known["circonus_"+name] = d.Ignored(notYet)
 	}
-	return d.Ignore(known, nothing, "maximum_gauge_cardinality")
+	return d.Ignore(known, noSuchFeature, "maximum_gauge_cardinality")
 }
 
 // addSink adds s with the address in f. It ignores an empty address.

@@ -50,11 +50,11 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID, an absolute target path and a volume capability")
 	}
 
-	done, err := d.lockPath(path)
+	unlock, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer unlock()
 
 	tokens := r.GetVolumeContext()[pod.TokensAttribute]
 	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
@@ -158,11 +158,11 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 			": add that audience to tokenRequests in the CSIDriver object")
 	}
 
-	done, err := spec.AcquireSlot(ctx)
+	releaseSlot, err := spec.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer releaseSlot()
 
 	wasMounted, err := mount(v.path)
 	if err != nil {
@@ -278,11 +278,11 @@ func (d *Driver) NodeUnpublishVolume(_ context.Context, r *csi.NodeUnpublishVolu
 		return nil, status.Error(codes.InvalidArgument, "the request needs a volume ID and an absolute target path")
 	}
 
-	done, err := d.lockPath(path)
+	unlock, err := d.lockPath(path)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer unlock()
 
 	d.mu.Lock()
 	v := d.volumes[path]

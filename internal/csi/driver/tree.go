@@ -25,32 +25,32 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 
 	// Errors accumulate until the link is switched, because all need the same cleanup.
 	err = os.Chmod(newDir, 0o755)
-	names := map[string]bool{}
+	topLevelNames := map[string]bool{}
 	for _, f := range files {
-		err = errors.Join(err, write(filepath.Join(newDir, f.Name), f, group))
+		err = errors.Join(err, writeFile(filepath.Join(newDir, f.Name), f, group))
 		first, _, _ := strings.Cut(f.Name, "/")
-		names[first] = true
+		topLevelNames[first] = true
 	}
 
 	link := filepath.Join(dir, dataLink)
-	next := link + ".next"
-	if removeErr := os.Remove(next); !errors.Is(removeErr, fs.ErrNotExist) {
+	nextLink := link + ".next"
+	if removeErr := os.Remove(nextLink); !errors.Is(removeErr, fs.ErrNotExist) {
 		err = errors.Join(err, removeErr)
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(newDir))
 	}
 
-	if err := os.Symlink(filepath.Base(newDir), next); err != nil {
+	if err := os.Symlink(filepath.Base(newDir), nextLink); err != nil {
 		return errors.Join(err, os.RemoveAll(newDir))
 	}
-	if err := os.Rename(next, link); err != nil {
+	if err := os.Rename(nextLink, link); err != nil {
 		return errors.Join(err, os.RemoveAll(newDir))
 	}
-	return syncLinks(dir, names, filepath.Base(newDir))
+	return syncLinks(dir, topLevelNames, filepath.Base(newDir))
 }
 
-func write(to string, f volume.File, group int) error {
+func writeFile(to string, f volume.File, group int) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ type Provider struct {
 type cachedVolume struct {
 	*volume.Volume
 	namespace  string            // of the pod
-	sum        [sha256.Size]byte // hash of the volume's Spec
+	specHash   [sha256.Size]byte // hash of the volume's Spec
 	tokenStore *pod.TokenStore
 	mu         sync.Mutex // serializes requests
 }
@@ -160,22 +160,22 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	if err != nil {
 		return nil, err
 	}
-	sum := sha256.Sum256(text)
+	specHash := sha256.Sum256(text)
 
 	p.mu.Lock()
 	v := p.volumes[r.path]
 	p.mu.Unlock()
-	if v != nil && v.sum == sum {
+	if v != nil && v.specHash == specHash {
 		return v.refresh(ctx, r.tokens)
 	}
 
-	done, err := r.spec.AcquireSlot(ctx)
+	releaseSlot, err := r.spec.AcquireSlot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer releaseSlot()
 
-	v = &cachedVolume{namespace: r.pod.Namespace, sum: sum, tokenStore: new(pod.TokenStore)}
+	v = &cachedVolume{namespace: r.pod.Namespace, specHash: specHash, tokenStore: new(pod.TokenStore)}
 	if err := v.tokenStore.Put(r.tokens); err != nil {
 		return nil, err
 	}

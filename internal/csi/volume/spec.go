@@ -92,8 +92,8 @@ const skipVerify = "vaultSkipTLSVerify"
 // for the user.
 func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
 	s = defaults
-	known := serverParameters(&s.Server)
-	for name, into := range known {
+	serverFields := serverParameters(&s.Server)
+	for name, into := range serverFields {
 		if value := parameters[name]; value != "" {
 			*into = value
 		}
@@ -115,7 +115,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 		s.Audience = parameters[audience]
 	}
 
-	names := append(slices.Collect(maps.Keys(known)), skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, secretPath)
+	names := append(slices.Collect(maps.Keys(serverFields)),
+		skipVerify, audience, roleName, objects, namespace, authMount, kubeMount, secretPath)
 	warnings, err = checkUnknown(parameters, names)
 	if err != nil {
 		return s, nil, err
@@ -127,8 +128,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 			"set them on the provider instead")
 	}
 
-	ignored, err := s.parseCommon(parameters)
-	return s, append(warnings, ignored...), err
+	fieldWarnings, err := s.parseCommon(parameters)
+	return s, append(warnings, fieldWarnings...), err
 }
 
 // ParseInline parses the attributes of an inline volume. Only the cluster administrator can choose the server, so ParseInline
@@ -153,12 +154,12 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 
 	// In an inline volume, unknown fields are errors. Ignoring them would help only manifests written for Vault, which do not use
 	// this driver.
-	ignored, err := s.parseCommon(attributes)
+	fieldWarnings, err := s.parseCommon(attributes)
 	if err != nil {
 		return s, err
 	}
-	if len(ignored) > 0 {
-		return s, errors.New(ignored[0])
+	if len(fieldWarnings) > 0 {
+		return s, errors.New(fieldWarnings[0])
 	}
 	return s, nil
 }
@@ -194,7 +195,7 @@ func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err
 		s.Objects = append(s.Objects, Object{Path: path})
 	}
 	s.Objects = append(s.Objects, listed...)
-	return warnings, s.checkObjects()
+	return warnings, s.normalizeObjects()
 }
 
 func (s *Spec) parseLogin(parameters map[string]string) error {
@@ -216,14 +217,14 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 	return nil
 }
 
-func (s *Spec) checkObjects() error {
+func (s *Spec) normalizeObjects() error {
 	if len(s.Objects) == 0 {
 		return fmt.Errorf("%s is missing: this parameter must list the volume's secrets", objects)
 	}
 
 	names := map[string]bool{}
 	for i := range s.Objects {
-		if err := s.Objects[i].check(); err != nil {
+		if err := s.Objects[i].normalize(); err != nil {
 			return fmt.Errorf("%s, item %d: %w", objects, i+1, err)
 		}
 
@@ -236,8 +237,8 @@ func (s *Spec) checkObjects() error {
 	return nil
 }
 
-// check validates o, and fills in defaults.
-func (o *Object) check() error {
+// normalize validates o, and fills in defaults.
+func (o *Object) normalize() error {
 	o.Path = strings.Trim(o.Path, "/")
 	if o.Path == "" {
 		return errors.New("secretPath is missing")

@@ -19,7 +19,7 @@ const (
 // written.
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
-	d.secretDir("secret-volume-path") // mount this directory even if nothing is written to it
+	d.addSecretDir("secret-volume-path") // mount this directory even if nothing is written to it
 
 	render := object{"revoke_on_exit": false} // any revocation is done by revokeScript, not by the agent
 	for key, annotation := range map[string]string{
@@ -45,17 +45,17 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 		"log_rotate_max_files": -1,
 	}
 
-	tokens := []string{tokenFile}
+	tokenFiles := []string{tokenFile}
 	if n.getBool("agent-inject-token") {
-		tokens = append(tokens, d.secretDir("secret-volume-path")+"/token")
+		tokenFiles = append(tokenFiles, d.addSecretDir("secret-volume-path")+"/token")
 	}
 	var sinks []object
-	for _, file := range tokens {
+	for _, file := range tokenFiles {
 		sinks = append(sinks, object{"type": "file", "config": object{"path": file}})
 	}
 	auth["sink"] = sinks
 	// The agent opens its listener before it logs in. The listener is therefore ready by the time the token file exists.
-	d.files = append(d.files, tokens...)
+	d.files = append(d.files, tokenFiles...)
 
 	initConfig = maps.Clone(sidecarConfig)
 	initConfig["exit_after_auth"] = true
@@ -71,7 +71,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
-	exit := n.getBool(annotation)
+	exitOnErr := n.getBool(annotation)
 
 	var reason string
 	switch {
@@ -87,11 +87,11 @@ func (d *builder) cache() object {
 			"path":                       home + "/cache",
 			"service_account_token_file": d.tokenPath,
 			"keep_after_import":          true,
-			"exit_on_err":                exit,
+			"exit_on_err":                exitOnErr,
 		}}
 	}
 
-	if exit {
+	if exitOnErr {
 		n.warn(annotation, "has no effect: %s", reason)
 	}
 	return nil

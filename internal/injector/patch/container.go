@@ -33,7 +33,7 @@ done`
 // revokeScript returns a script that runs the agent and then revokes the agent's token. The agent itself does not revoke a token
 // that it has written to a sink. A preStop hook would revoke the token too early, because the hook runs while the application is
 // still shutting down. If the agent fails and the application shares the agent's token, the script does not revoke the token.
-func revokeScript(shared bool) string {
+func revokeScript(tokenIsShared bool) string {
 	script := writeConfig + `
 rm -f ` + tokenFile + ` # so that this script does not revoke the init container's token
 ` + agentLine + ` &
@@ -42,7 +42,7 @@ code=0
 wait $! || code=$?
 if test "$stopped"; then code=0; until wait; do :; done; fi
 `
-	if shared {
+	if tokenIsShared {
 		script += "test $code = 0 || exit $code\n"
 	}
 
@@ -55,7 +55,7 @@ if test "$stopped"; then code=0; until wait; do :; done; fi
 // args field, because JSON patches written for Vault's injector expect it there.
 func (d *builder) commands() (initContainer, sidecar object) {
 	connection, variables := d.connection()
-	run := func(script, config string) object {
+	shellContainer := func(script, config string) object {
 		variable := object{"name": "VAULT_CONFIG", "value": base64.StdEncoding.EncodeToString([]byte(config))}
 		position := 0 // users' JSON patches refer to environment variables by index, so the order must not change
 		if d.annotations.get("agent-configmap") != "" {
@@ -83,7 +83,7 @@ func (d *builder) commands() (initContainer, sidecar object) {
 		if revokesOnShutdown(d.annotations) {
 			script = revokeScript(d.annotations.getBool("agent-inject-token"))
 		}
-		return run(startScript, d.encode(initConfig, connection)), run(script, d.encode(sidecarConfig, connection))
+		return shellContainer(startScript, d.encode(initConfig, connection)), shellContainer(script, d.encode(sidecarConfig, connection))
 	}
 
 	d.warnOfConfigMapConflicts()
@@ -91,7 +91,7 @@ func (d *builder) commands() (initContainer, sidecar object) {
 	server["address"] = cmp.Or(d.annotations.get("service"), d.annotations.defaults["service"])
 	defaults, _ := json.Marshal(object{"vault": server}) // cannot fail for strings and numbers
 	const withConfigMap = startScript + " -config=/vault/configs/"
-	return run(withConfigMap+"config-init.hcl", string(defaults)), run(withConfigMap+"config.hcl", string(defaults))
+	return shellContainer(withConfigMap+"config-init.hcl", string(defaults)), shellContainer(withConfigMap+"config.hcl", string(defaults))
 }
 
 // warnOfConfigMapConflicts warns about annotations that the ConfigMap overrides. It rejects secret and template annotations.
@@ -106,7 +106,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 	n.errs, n.warnings = errs, warnings
 	d.files = files
 	d.secretDirs = nil
-	d.secretDir("secret-volume-path")
+	d.addSecretDir("secret-volume-path")
 
 	for name := range n.explicit {
 		isOverridden := n.read[name] && !readBefore[name] && name != "secret-volume-path"
@@ -124,7 +124,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 }
 
 // container adds the fields that both agent containers share to c. It then applies the JSON patch in patchAnnotation.
-func (d *builder) container(name string, c object, patch string) any {
+func (d *builder) container(name string, c object, patchAnnotation string) any {
 	n := d.annotations
 	c["name"] = name
 	c["image"] = n.get("agent-image")
@@ -136,19 +136,19 @@ func (d *builder) container(name string, c object, patch string) any {
 		c["securityContext"] = context
 	}
 
-	text := n.get(patch)
+	text := n.get(patchAnnotation)
 	if text == "" {
 		return c
 	}
 	encoded, err := patchContainer(c, text)
 	if err != nil {
-		n.fail(patch, "%w", err)
+		n.fail(patchAnnotation, "%w", err)
 		return c
 	}
 
 	var patched struct{ Image string }
 	if err := json.Unmarshal(encoded, &patched); err == nil && patched.Image != c["image"] {
-		checkImage(n, d.cluster, patch, patched.Image)
+		checkImage(n, d.cluster, patchAnnotation, patched.Image)
 	}
 	return json.RawMessage(encoded)
 }
@@ -175,15 +175,15 @@ func (d *builder) resourceList(kind string) object {
 // security context, so that the cluster's defaults apply.
 func (d *builder) securityContext() object {
 	n := d.annotations
-	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-	user := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID")
-	group := parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
-	same := n.getBool("agent-run-as-same-user")
+	parseID := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
+	user := parseAnnotation(n, "agent-run-as-user", parseID, "a numeric user ID")
+	group := parseAnnotation(n, "agent-run-as-group", parseID, "a numeric group ID")
+	sameUser := n.getBool("agent-run-as-same-user")
 
 	// If the pod sets the agent's user or group, the agent needs a security context, whatever the injector's default is. Only the
 	// pod's own agent-set-security-context annotation can then disable the security context.
 	podSetsID := n.explicit["agent-run-as-user"] != "" || n.explicit["agent-run-as-group"] != ""
-	podSetsSameUser := same && n.explicit["agent-run-as-same-user"] != ""
+	podSetsSameUser := sameUser && n.explicit["agent-run-as-same-user"] != ""
 	podChoosesUser := podSetsID || podSetsSameUser
 	isImplied := podChoosesUser && n.explicit["agent-set-security-context"] == ""
 	if !n.getBool("agent-set-security-context") && !isImplied {
@@ -193,7 +193,7 @@ func (d *builder) securityContext() object {
 		return nil
 	}
 
-	if same {
+	if sameUser {
 		const annotation = "agent-run-as-same-user"
 		switch first := d.pod.Spec.Containers[0]; {
 		case first.SecurityContext.RunAsUser == nil:

@@ -87,11 +87,11 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 
 	d.addAgentVolumes()
 	initContainer, sidecar := d.commands()
-	shared := d.secretMounts()
+	secretMounts := d.addSecretVolumes()
 
 	// A native sidecar can replace the init container. One agent then obtains the leases at startup and goes on renewing them.
-	patched := n.get("agent-init-json-patch") != ""
-	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
+	hasInitPatch := n.get("agent-init-json-patch") != ""
+	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !hasInitPatch
 	warnOfMissingContainer(n, prePopulate, initOnly)
 
 	var initContainers, containers []any
@@ -117,7 +117,7 @@ func (d *builder) patchOperations() (steps []operation, kind string) {
 	}
 
 	steps = append(steps, appendOps("/spec/volumes", len(spec.Volumes), d.volumes...)...)
-	steps = append(steps, d.mountSecrets(shared)...)
+	steps = append(steps, d.mountSecrets(secretMounts)...)
 	steps = append(steps, d.addInitContainers(initContainers)...)
 	steps = append(steps, appendOps("/spec/containers", len(spec.Containers), containers...)...)
 	steps = append(steps, shareProcesses(n, d.pod)...)

@@ -18,39 +18,39 @@ func (d *builder) templates() (blocks []object) {
 	n.read["agent-inject-default-template"] = true
 	n.read["preserve-secret-case"] = true
 
-	paths := n.withPrefix("agent-inject-secret")
-	texts := n.withPrefix("agent-inject-template")
-	sources := n.withPrefix("agent-inject-template-file")
-	for name := range texts {
+	secretPaths := n.withPrefix("agent-inject-secret")
+	inlineTemplates := n.withPrefix("agent-inject-template")
+	templateFiles := n.withPrefix("agent-inject-template-file")
+	for name := range inlineTemplates {
 		if strings.HasPrefix(name, "file-") { // this is agent-inject-template-file-NAME, not a secret named file-NAME
-			delete(texts, name)
+			delete(inlineTemplates, name)
 		}
 	}
 
 	names := map[string]bool{}
-	for _, byName := range []map[string]string{paths, texts, sources} {
+	for _, byName := range []map[string]string{secretPaths, inlineTemplates, templateFiles} {
 		for name := range byName {
 			names[name] = true
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		block := object{"destination": d.destination(name)}
+		block := object{"destination": d.addDestination(name)}
 		left := n.get(n.keyFor("agent-template-left-delim", name))
 		right := n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
-		case sources[name] != "" && texts[name] != "":
+		case templateFiles[name] != "" && inlineTemplates[name] != "":
 			n.fail("agent-inject-template-file-"+name,
 				"agent-inject-template-%s already sets the template: remove one of the two annotations", name)
-		case sources[name] != "":
-			block["source"] = sources[name]
-		case texts[name] != "":
-			block["contents"] = texts[name]
-			d.checkTemplate(name, texts[name], left, right)
-		case paths[name] == "":
+		case templateFiles[name] != "":
+			block["source"] = templateFiles[name]
+		case inlineTemplates[name] != "":
+			block["contents"] = inlineTemplates[name]
+			d.checkTemplate(name, inlineTemplates[name], left, right)
+		case secretPaths[name] == "":
 			n.fail("agent-inject-secret-"+name, "the path of the secret is missing")
 		default:
-			block["contents"] = d.defaultTemplate(paths[name])
+			block["contents"] = d.defaultTemplate(secretPaths[name])
 			left, right = "", "" // the default template uses the standard delimiters
 		}
 
@@ -96,10 +96,10 @@ func (d *builder) checkTemplate(name, text, left, right string) {
 	}
 }
 
-// destination returns the path that a secret is written to. The application's containers mount that path's directory.
-func (d *builder) destination(name string) string {
+// addDestination returns the path that a secret is written to. The application's containers mount that path's directory.
+func (d *builder) addDestination(name string) string {
 	n := d.annotations
-	dir := d.secretDir(n.keyFor("secret-volume-path", name))
+	dir := d.addSecretDir(n.keyFor("secret-volume-path", name))
 
 	file := name
 	if !n.getBool(n.keyFor("preserve-secret-case", name)) {
@@ -118,8 +118,8 @@ func (d *builder) destination(name string) string {
 	return file
 }
 
-// secretDir returns the secrets directory that the annotation names. It also records that this directory needs an in-memory volume.
-func (d *builder) secretDir(annotation string) string {
+// addSecretDir returns the secrets directory that the annotation names. It also records that this directory needs an in-memory volume.
+func (d *builder) addSecretDir(annotation string) string {
 	text := d.annotations.get(annotation)
 	dir := path.Clean(text)
 	if !path.IsAbs(dir) || dir == "/" {
@@ -132,8 +132,8 @@ func (d *builder) secretDir(annotation string) string {
 	return dir
 }
 
-// secretMounts adds a volume for each secret directory and mounts it in the agent. It returns the mounts.
-func (d *builder) secretMounts() (mounts []object) {
+// addSecretVolumes adds a volume for each secret directory and mounts it in the agent. It returns the mounts.
+func (d *builder) addSecretVolumes() (mounts []object) {
 	for i, dir := range d.secretDirs {
 		name := "vault-secrets"
 		if i > 0 {

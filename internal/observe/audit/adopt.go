@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// change applies edit to the state in tx. It bypasses the Journal's cache, because tx may belong to an import's staging store.
-func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State) error) error {
+// updateState applies edit to the state in tx. It bypasses the Journal's cache, because tx may belong to an import's staging store.
+func (j *Journal) updateState(ctx context.Context, tx *storage.Tx, edit func(s *State) error) error {
 	if err := initialize(ctx, tx, j.key); err != nil { // an in-place import runs before any active node has initialized the state
 		return err
 	}
@@ -32,7 +32,7 @@ func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) 
 	}
 	device.Options = LowercaseKeywords(device.Options)
 
-	return j.change(ctx, tx, func(s *State) error {
+	return j.updateState(ctx, tx, func(s *State) error {
 		if other, taken := overlap(s.Devices, device.Path); taken {
 			return invalidf("another audit device is enabled at %s", other)
 		}
@@ -60,7 +60,7 @@ func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, 
 		return false, err
 	}
 
-	err = j.change(ctx, tx, func(s *State) error {
+	err = j.updateState(ctx, tx, func(s *State) error {
 		if s.Headers == nil {
 			s.Headers = map[string]Header{}
 		}

@@ -28,10 +28,10 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 		return nil, err
 	}
 
-	request, response := member(record, "request"), member(record, "response")
+	request, response := childObject(record, "request"), childObject(record, "response")
 	path, _ := request["path"].(string)
 	// A namespace's record without caller_origin may be an outsider's. The root namespace never has that field.
-	originUnknown := member(request, "namespace")["path"] != nil && request["caller_origin"] == nil
+	originUnknown := childObject(request, "namespace")["path"] != nil && request["caller_origin"] == nil
 
 	isSecret := func(field string, isText bool) bool {
 		switch {
@@ -44,18 +44,18 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 		}
 		return originUnknown
 	}
-	inRequest := redactData(request, isSecret)
-	inResponse := redactData(response, isSecret)
+	requestRedacted := redactData(request, isSecret)
+	responseRedacted := redactData(response, isSecret)
 
-	isShared := request["caller_origin"] == "inside" && !isPrivate(path)
-	isOthers := forTenant && !isShared
-	if !inRequest && !inResponse && !isOthers {
+	belongsToTenant := request["caller_origin"] == "inside" && !isPrivate(path)
+	hideHashes := forTenant && !belongsToTenant
+	if !requestRedacted && !responseRedacted && !hideHashes {
 		return line, nil
 	}
 
 	// Messages may quote the request, or what a role's template has read from the caller's entity.
-	mayQuoteEntity := isOthers && member(record, "auth")["entity_id"] != nil
-	if inRequest || mayQuoteEntity {
+	mayQuoteEntity := hideHashes && childObject(record, "auth")["entity_id"] != nil
+	if requestRedacted || mayQuoteEntity {
 		if record["error"] != nil {
 			record["error"] = redacted
 		}
@@ -66,14 +66,14 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 	if err != nil {
 		return line, err
 	}
-	if !isOthers {
+	if !hideHashes {
 		return line, nil
 	}
 	return anyHash.ReplaceAllLiteral(line, []byte(redacted)), nil // a tenant's own requests show it the hashes of its guesses
 }
 
-// member returns the object in a member of o, or nil.
-func member(o map[string]any, name string) map[string]any {
+// childObject returns the object in a member of o, or nil.
+func childObject(o map[string]any, name string) map[string]any {
 	child, _ := o[name].(map[string]any)
 	return child
 }

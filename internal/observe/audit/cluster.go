@@ -191,38 +191,38 @@ func (j *Journal) searchForTenant(ctx context.Context, k *known, q Query) (*Page
 
 // searchNodes scans the nodes that q covers, and merges one page.
 func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id string) []byte, q Query) (*Page, error) {
-	from, err := j.startCursor(q)
+	states, err := j.startCursor(q)
 	if err != nil {
 		return nil, err
 	}
 
 	self := j.log.options.Node
-	ids := slices.Sorted(maps.Keys(from))
+	ids := slices.Sorted(maps.Keys(states))
 	scans := make([]Scan, len(ids))
 	var localErr error
 	var done sync.WaitGroup
 	for i, id := range ids {
-		part := q
-		part.Cursor, _, _ = strings.Cut(from[id], "@") // without the time of a deferred scan
+		nodeQuery := q
+		nodeQuery.Cursor, _, _ = strings.Cut(states[id], "@") // without the time of a deferred scan
 		scan := func() {
 			switch {
 			case id == self:
-				scans[i], localErr = local.scan(ctx, part)
+				scans[i], localErr = local.scan(ctx, nodeQuery)
 			case j.Peers == nil:
 				scans[i] = Scan{Failure: Unreachable}
 			default:
-				scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{part, proof(id)})
+				scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{nodeQuery, proof(id)})
 			}
 			if q.Scope != nil && !scans[i].Scoped { // the matches may include other tenants' records
 				scans[i] = Scan{Failure: cmp.Or(scans[i].Failure, Unsupported)}
 			}
 		}
 
-		at, nanos, isDeferred := parseDeferred(from[id])
+		at, nanos, isDeferred := parseDeferred(states[id])
 		switch {
-		case part.Cursor == finished:
-		case isReason(part.Cursor):
-			scans[i].Failure = Reason(part.Cursor)
+		case nodeQuery.Cursor == finished:
+		case isReason(nodeQuery.Cursor):
+			scans[i].Failure = Reason(nodeQuery.Cursor)
 		case isDeferred: // mergeScans calls scan once this node's next match is the newest
 			scans[i] = Scan{File: at.file, Start: at.offset, End: progress{Offset: at.offset, Time: nanos}, More: true, deferred: scan}
 		default:
@@ -356,8 +356,8 @@ func (p *Page) summarize(ids []string, scans []Scan, scoped bool) {
 		}
 
 		next[id] = finished
-		at, ok := s.resumePoint()
-		if ok {
+		at, hasMore := s.resumePoint()
+		if hasMore {
 			next[id] = position{s.File, at.Offset}.String()
 			more = true
 		} else if s.Short {

@@ -44,7 +44,7 @@ func (r *recorder) redactMessages(q *Request, messages ...string) []string {
 		r.eachValue(q, func(value string) {
 			if len(value) >= minEcho && !seen[value] {
 				seen[value] = true
-				f.find(value)
+				f.recordMatches(value)
 			}
 		})
 
@@ -65,7 +65,7 @@ func (r *recorder) eachValue(q *Request, visit func(string)) {
 		}
 	}
 
-	plain := q.exempt(q.Plain)
+	plain := q.exemptKeys(q.Plain)
 	visit(q.ClientToken)
 	if isObject(q.Body) {
 		w := walker{r: r, plain: plain, visit: withItems}
@@ -78,8 +78,8 @@ func (r *recorder) eachValue(q *Request, visit func(string)) {
 	}
 }
 
-// find records where the messages quote value.
-func (f *echoFilter) find(value string) {
+// recordMatches records where the messages quote value.
+func (f *echoFilter) recordMatches(value string) {
 	echoed := &echoedValue{text: value}
 	for _, form := range quotedForms(value) {
 		if len(form) < minEcho || len(form) > len(f.matches) {

@@ -43,7 +43,7 @@ func (d *Devices) Test(ctx context.Context, since time.Time) []Health {
 			all[i].UDP = strings.HasPrefix(s.network, "udp")
 		}
 
-		if !r.device.wroteSince(since) {
+		if !r.device.isWorkingSince(since) {
 			tests.Go(func() { all[i].Err = r.writeTest(ctx) })
 		}
 	}
@@ -82,7 +82,7 @@ func isNullDevice(info os.FileInfo) bool {
 	return false
 }
 
-func (d *device) wroteSince(t time.Time) bool {
+func (d *device) isWorkingSince(t time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 

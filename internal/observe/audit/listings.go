@@ -9,27 +9,27 @@ import (
 // listings caches the audit form of recent long LIST responses. A response stays the same until a key is added or removed, and each key
 // needs a hash. For 10,000 keys, hashing costs forty times as much as the response.
 type listings struct {
-	mu   sync.Mutex
-	kept [4]cachedListing
-	next int // the one to be replaced
+	mu      sync.Mutex
+	entries [4]cachedListing
+	next    int // the one to be replaced
 }
 
 // cachedListing is an immutable response and its audit form.
 type cachedListing struct {
-	data, text []byte
-	plain      []string
-	numbers    bool // numbers are not hashed
+	data, text  []byte
+	plain       []string
+	keepNumbers bool // keepNumbers are not hashed
 }
 
 // Size limits of the cache, in bytes. The upper limit applies to both a response and its audit form.
 const (
-	shortestListing = 1 << 10
-	longestRecorded = 2 << 20
+	minCachedListing = 1 << 10
+	maxCachedListing = 2 << 20
 )
 
 // append appends the audit form of data, as w produces it.
 func (l *listings) append(dst, data []byte, w *walker) []byte {
-	if len(data) < shortestListing {
+	if len(data) < minCachedListing {
 		return w.append(dst, data)
 	}
 	if text := l.find(data, w); text != nil {
@@ -38,7 +38,7 @@ func (l *listings) append(dst, data []byte, w *walker) []byte {
 
 	begin := len(dst)
 	dst = w.append(dst, data)
-	if text := dst[begin:]; max(len(text), len(data)) <= longestRecorded {
+	if text := dst[begin:]; max(len(text), len(data)) <= maxCachedListing {
 		l.put(cachedListing{data, bytes.Clone(text), w.plain, w.keepNumbers})
 	}
 	return dst
@@ -46,11 +46,11 @@ func (l *listings) append(dst, data []byte, w *walker) []byte {
 
 func (l *listings) find(data []byte, w *walker) []byte {
 	l.mu.Lock()
-	kept := l.kept
+	entries := l.entries
 	l.mu.Unlock()
 
-	for _, k := range kept {
-		if bytes.Equal(k.data, data) && slices.Equal(k.plain, w.plain) && k.numbers == w.keepNumbers { // O(1) for the same slice
+	for _, k := range entries {
+		if bytes.Equal(k.data, data) && slices.Equal(k.plain, w.plain) && k.keepNumbers == w.keepNumbers { // O(1) for the same slice
 			return k.text
 		}
 	}
@@ -60,6 +60,6 @@ func (l *listings) find(data []byte, w *walker) []byte {
 func (l *listings) put(r cachedListing) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.kept[l.next] = r
-	l.next = (l.next + 1) % len(l.kept)
+	l.entries[l.next] = r
+	l.next = (l.next + 1) % len(l.entries)
 }

@@ -8,7 +8,7 @@ import (
 
 // The elided record of a list is always short, so its size cannot bound the answers that are kept.
 func TestHugeElidedListsAreNotKept(t *testing.T) {
-	for names, kept := range map[int]bool{1000: true, longestRecorded / 4: false} {
+	for names, kept := range map[int]bool{1000: true, maxCachedListing / 4: false} {
 		var l listings
 		data := []byte(`{"keys":[` + strings.Repeat(`"a",`, names-1) + `"a"]}`)
 		for range 2 {

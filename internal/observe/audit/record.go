@@ -342,7 +342,7 @@ func (o *object) callerOrigin(q *Request) {
 
 // requestData is the body's members and the query's.
 func (o *object) requestData(q *Request) {
-	w := walker{r: o.r, plain: q.exempt(q.Plain)}
+	w := walker{r: o.r, plain: q.exemptKeys(q.Plain)}
 	if len(q.Query) == 0 {
 		if isObject(q.Body) {
 			o.key("data")
@@ -420,7 +420,7 @@ func (o *object) response(x *Exchange, p *Response) {
 		o.close()
 	case len(p.Data) > 0:
 		o.key("data")
-		w := walker{r: o.r, plain: x.Request.exempt(p.Plain), keepNumbers: p.OwnNumbers}
+		w := walker{r: o.r, plain: x.Request.exemptKeys(p.Plain), keepNumbers: p.OwnNumbers}
 		if lists(x.Request.Operation) {
 			w.elide = o.r.settings.elideLists
 			o.b = o.r.listings.append(o.b, p.Data, &w)

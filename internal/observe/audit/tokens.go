@@ -29,8 +29,8 @@ func isPrivate(path string) bool {
 	return strings.HasPrefix(path, "cubbyhole/") || strings.HasPrefix(path, "sys/wrapping/")
 }
 
-// exempt returns those of a mount's non-HMAC keys that apply to q.
-func (q *Request) exempt(keys []string) []string {
+// exemptKeys returns those of a mount's non-HMAC keys that apply to q.
+func (q *Request) exemptKeys(keys []string) []string {
 	if len(keys) == 0 || q.Outsider {
 		return nil
 	}

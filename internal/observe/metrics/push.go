@@ -49,25 +49,25 @@ func (p *pusher) run(ctx context.Context, warn func(error)) {
 	ticker := time.NewTicker(flushInterval)
 	defer ticker.Stop()
 
-	var gaugesSent, warned time.Time
-	for last := false; !last; {
+	var gaugesSent, warnedAt time.Time
+	for isFinalFlush := false; !isFinalFlush; {
 		select {
 		case <-ctx.Done():
-			last = true
+			isFinalFlush = true
 		case <-ticker.C:
 		}
 
-		lines := p.encoder.changes()
+		lines := p.encoder.takeChanges()
 		gaugesDue := time.Since(gaugesSent) >= gaugeInterval-flushInterval/2 // half a tick of slack, or jitter would add a whole tick
-		if gaugesDue && !last {
+		if gaugesDue && !isFinalFlush {
 			lines = append(lines, p.encoder.gauges()...)
 			gaugesSent = time.Now()
 		}
 
 		if err := p.send(lines); err != nil {
 			p.disconnect()
-			if time.Since(warned) >= warnInterval {
-				warned = time.Now()
+			if time.Since(warnedAt) >= warnInterval {
+				warnedAt = time.Now()
 				warn(fmt.Errorf("cannot send metrics to %s: check that the receiver is running: %w", p.sink.Address, err))
 			}
 		}

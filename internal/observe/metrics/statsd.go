@@ -12,18 +12,18 @@ const maxSamples = 200
 
 // statsdEncoder converts a Registry's changes since the last call into StatsD lines. Requests touch only the Registry.
 type statsdEncoder struct {
-	registry *Registry
-	sink     Sink
-	counted  map[*Counter]int64
-	timed    map[*Summary]*[ranges]uint64
+	registry    *Registry
+	sink        Sink
+	lastCounts  map[*Counter]int64
+	lastBuckets map[*Summary]*[ranges]uint64
 }
 
 func newStatsdEncoder(r *Registry, sink Sink) *statsdEncoder {
 	return &statsdEncoder{r, sink, map[*Counter]int64{}, map[*Summary]*[ranges]uint64{}}
 }
 
-// changes returns a line for each counter that has grown, and for each new sample of a timer.
-func (e *statsdEncoder) changes() (lines []string) {
+// takeChanges returns a line for each counter that has grown, and for each new sample of a timer.
+func (e *statsdEncoder) takeChanges() (lines []string) {
 	for _, s := range e.registry.allSeries() {
 		name := e.registry.options.Prefix + "." + s.name
 		if s.counter == nil {
@@ -32,9 +32,9 @@ func (e *statsdEncoder) changes() (lines []string) {
 		}
 
 		total := s.counter.Value()
-		if delta := total - e.counted[s.counter]; delta != 0 {
+		if delta := total - e.lastCounts[s.counter]; delta != 0 {
 			lines = append(lines, e.line(name, s.labels, strconv.FormatInt(delta, 10)+"|c"))
-			e.counted[s.counter] = total
+			e.lastCounts[s.counter] = total
 		}
 	}
 	return lines
@@ -43,19 +43,19 @@ func (e *statsdEncoder) changes() (lines []string) {
 // samples reports each duration as the midpoint of its range. If there are too many, it picks evenly spaced ranks, which preserves the
 // quantiles.
 func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
-	if e.timed[s.summary] == nil {
-		e.timed[s.summary] = new([ranges]uint64)
+	if e.lastBuckets[s.summary] == nil {
+		e.lastBuckets[s.summary] = new([ranges]uint64)
 	}
-	before := e.timed[s.summary]
-	now, _, _ := s.summary.totals()
+	before := e.lastBuckets[s.summary]
+	current, _, _ := s.summary.totals()
 
 	var fresh [ranges]uint64
 	var total uint64
-	for i := range now {
-		fresh[i] = uint64(uint32(now[i] - before[i])) // the shards wrap at 32 bits
+	for i := range current {
+		fresh[i] = uint64(uint32(current[i] - before[i])) // the shards wrap at 32 bits
 		total += fresh[i]
 	}
-	*before = now
+	*before = current
 
 	step := max(1, (total+maxSamples-1)/maxSamples) // samples for each line, rounded up
 	rate := ""

@@ -22,14 +22,14 @@ func TestStatsdLines(t *testing.T) {
 		quota := r.Counter("quota", Label{"name", "a:1|c\nx,y"})
 		quota.Add(5)
 		r.Summary("request").Observe(time.Hour)
-		e.changes()
+		e.takeChanges()
 		quota.Add(3)
 		r.Summary("request").Observe(2 * time.Millisecond)
 		r.Gauge("lag", -2, Label{"cluster", "c1"})
-		if got := append(e.changes(), e.gauges()...); !slices.Equal(got, want) {
+		if got := append(e.takeChanges(), e.gauges()...); !slices.Equal(got, want) {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
-		if again := e.changes(); again != nil {
+		if again := e.takeChanges(); again != nil {
 			t.Errorf("sent twice: %q", again)
 		}
 	}
@@ -44,7 +44,7 @@ func TestStatsdSamplesABusyTimer(t *testing.T) {
 		}
 		r.Summary("request").Observe(d)
 	}
-	lines, slow := newStatsdEncoder(r, Sink{}).changes(), 0
+	lines, slow := newStatsdEncoder(r, Sink{}).takeChanges(), 0
 	for _, line := range lines {
 		value, rate, _ := strings.Cut(strings.TrimPrefix(line, "vault.request:"), "|ms|@")
 		if rate != "0.033333333" {
