@@ -109,6 +109,8 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cluster/unseal/monitor.go":         "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/rewrap.go":          "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/verify/rehearse.go":        "wrapped keys and an encrypted record, as a snapshot has them",
+		"auth/cert/ocsp.go":                          "names in certificates",
+		"auth/cert/ocspparse.go":                     "hashes of a CA's name and public key",
 		"internal/core/policy/inspect.go":            "rules of two versions of a policy",
 		"internal/observe/audit/listings.go":         "answers to LIST, both made by the server",
 		"internal/request/accessapi/dryrun.go":       "rows of a report",

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -135,7 +136,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 		var err error
 		v, err = a.queryServers(ctx, r, leaf, issuer)
 		if err != nil {
-			if errors.Is(ctx.Err(), context.Canceled) { // a client can cancel by half-closing its connection, and still read the response
+			if ctx.Err() != nil { // a client can cause this by a slow body or a half-closed connection, and still read the response
 				return ctx.Err()
 			}
 
@@ -180,19 +181,20 @@ func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 // can be valid under several keys.
 func (r *role) issuerFor(chain, peer []*x509.Certificate) (issuer *x509.Certificate, verified bool) {
 	leaf := chain[0]
-	if ca := findIssuer(leaf, slices.Concat(chain[1:], r.cas, r.signers)); ca != nil {
+	trusted := slices.Concat(chain[1:], r.cas, r.signers)
+	if ca := findIssuer(leaf, trusted); ca != nil {
 		return ca, true
 	}
-	if ca := findIssuer(leaf, peer[1:]); ca != nil {
-		return ca, false
-	}
 
-	for _, ca := range r.signers { // a pinned leaf may encode its issuer's name differently
-		if leaf.CheckSignatureFrom(ca) == nil {
-			return ca, false
+	// A pinned leaf may be signed with SHA-1, or encode its issuer's name differently.
+	for _, ca := range trusted {
+		hasName := strings.EqualFold(ca.Subject.String(), leaf.Issuer.String())
+		if hasName && ca.CheckSignature(leaf.SignatureAlgorithm, leaf.RawTBSCertificate, leaf.Signature) == nil {
+			return ca, true
 		}
 	}
-	return nil, false
+
+	return findIssuer(leaf, peer[1:]), false
 }
 
 func isSelfSigned(c *x509.Certificate) bool {
@@ -235,12 +237,12 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	}
 
 	var good *ocspResult
-	var lastErr error
+	var failure error
 	for _, server := range servers {
 		v, err := a.queryServer(ctx, r, server, body, leaf, issuer)
 		if err != nil {
-			if lastErr == nil || isUnavailable(lastErr) { // an outage must not hide another server's response
-				lastErr = fmt.Errorf("%s: %w", server, err)
+			if failure == nil || isUnavailable(failure) { // an outage must not hide another server's response
+				failure = fmt.Errorf("%s: %w", server, err)
 			}
 			continue
 		}
@@ -252,8 +254,8 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 		}
 	}
 
-	if lastErr != nil {
-		return ocspResult{}, lastErr
+	if failure != nil {
+		return ocspResult{}, failure
 	}
 	return *good, nil
 }
@@ -268,10 +270,12 @@ func (a *ocspChecker) queryServer(
 			}
 		}
 
-		var der []byte
-		der, err = a.post(ctx, server, body)
-		if err == nil {
+		der, postErr := a.post(ctx, server, body)
+		if postErr == nil {
 			return r.verifyResponse(der, leaf, issuer)
+		}
+		if err == nil || isUnavailable(err) { // an outage must not hide an earlier response
+			err = postErr
 		}
 	}
 	return v, err
@@ -331,7 +335,9 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	now := time.Now()
 	hasExpired := !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew))
 	switch {
-	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
+	case resp.Status == ocsp.Revoked:
+		// A revocation applies at any age, because an error could fail open.
+	case resp.Status != ocsp.Good:
 		return ocspResult{}, errors.New("the OCSP server does not know the certificate")
 	case resp.ThisUpdate.After(now.Add(clockSkew)) || hasExpired:
 		return ocspResult{}, errors.New("the OCSP response is out of date, or its thisUpdate time is in the future")

@@ -376,4 +376,62 @@ func TestOCSPCanceledLoginDoesNotFailOpen(t *testing.T) {
 	if newOCSPChecker().check(ctx, r, chain, chain, 0) == nil {
 		t.Error("a canceled login skipped the check")
 	}
+
+	ctx, cancel = context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	if newOCSPChecker().check(ctx, r, chain, chain, 0) == nil {
+		t.Error("a login past its deadline skipped the check")
+	}
+}
+
+func TestOCSPStaleRevocationDoesNotFailOpen(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	chain := []*x509.Certificate{issue(t, &ca, 10, nil).Certificate, ca.Certificate}
+	server := newResponder(t)
+	server.setResponse(t, ocsp.Revoked, ca, ca, func(r *ocsp.Response) { r.NextUpdate = time.Now().Add(-time.Hour) })
+
+	r := &role{ocspConfig: ocspConfig{FailOpen: true, Servers: []string{server.url}}}
+	if newOCSPChecker().check(t.Context(), r, chain, chain, 0) == nil {
+		t.Error("a revoked certificate passed")
+	}
+}
+
+func TestOCSPRetryDoesNotHideARefusal(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	peer := []*x509.Certificate{issue(t, &ca, 10, nil).Certificate, ca.Certificate}
+	var status atomic.Int64
+	status.Store(http.StatusNotFound)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(int(status.Swap(http.StatusTooManyRequests)))
+	}))
+	defer server.Close()
+
+	r := &role{ocspConfig: ocspConfig{FailOpen: true, Retries: 1, Servers: []string{server.URL}}}
+	if newOCSPChecker().check(t.Context(), r, peer[:1], peer, 0) == nil {
+		t.Error("an issuer that the responder does not know passed")
+	}
+}
+
+func TestOCSPPinnedCertificateWithSHA1(t *testing.T) {
+	ca := authority(t, nil, 1, "ca")
+	leaf := issue(t, &ca, 10, func(c *x509.Certificate) { c.SignatureAlgorithm = x509.ECDSAWithSHA1 })
+	server := newResponder(t)
+	f := mount(t)
+	f.must(engine.Create, "certs/r", object{
+		"certificate":           leaf.pem(),
+		"ocsp_enabled":          true,
+		"ocsp_fail_open":        true,
+		"ocsp_ca_certificates":  ca.pem(),
+		"ocsp_servers_override": server.url,
+	})
+
+	server.setResponse(t, ocsp.Unknown, ca, ca, nil)
+	if _, err := f.login("r", leaf); err != nil {
+		t.Error(err)
+	}
+
+	server.setResponse(t, ocsp.Revoked, ca, ca, nil)
+	if _, err := f.login("r", leaf); err == nil {
+		t.Error("a revoked certificate logged in")
+	}
 }
