@@ -110,6 +110,7 @@ func (m *mount) copy(ctx context.Context) error {
 		}
 	}
 	if cause != "" {
+		m.followed.Delete(m.namespaceCopy.path + m.path)
 		return m.withholdContent(ctx, layout, cause)
 	}
 
@@ -124,7 +125,8 @@ func (m *mount) copy(ctx context.Context) error {
 		}
 	}
 
-	if m.mountType == "kv" || m.mountType == "generic" {
+	if m.isKV() {
+		m.followed.Store(m.namespaceCopy.path+m.path, m)
 		if err := m.copySecrets(ctx); err != nil {
 			return err
 		}

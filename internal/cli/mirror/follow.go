@@ -116,9 +116,17 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 			continue
 		}
 
-		r := &namespaceCopy{Mirror: m, from: m.From, to: m.To}
-		options := asMap(asMap(v)["options"])
-		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(options["version"]) == "2"}
+		followed, _ := m.followed.Load(name)
+		kvMount, ok := followed.(*mount)
+		if !ok {
+			return // the mount is new, or a full sync withheld or refused it
+		}
+
+		entry := asMap(v)
+		if asString(entry["accessor"]) != kvMount.accessor || isVersion2(entry) != kvMount.v2 {
+			return // the mount was replaced or upgraded, so a full sync must check it first
+		}
+
 		if err := kvMount.syncSecret(ctx, relPath); err != nil && ctx.Err() == nil {
 			m.Progress(apiPath + ": " + summarizeError(err) + "; retrying at the next full sync")
 		}

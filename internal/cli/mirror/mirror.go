@@ -46,6 +46,7 @@ type Mirror struct {
 	events   *eventQueue
 
 	parameterCache sync.Map // the parameters that the new server accepts, by path
+	followed       sync.Map // the KV mounts whose events are copied, by path
 	replaced       sync.Map // alert text for each policy that this process may have overwritten on the new server, by path
 }
 

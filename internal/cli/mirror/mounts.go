@@ -49,7 +49,7 @@ func (r *namespaceCopy) enableMounts(ctx context.Context) (mounts []*mount, err 
 				path:          table.prefix + name,
 				mountType:     strings.TrimPrefix(asString(entry["type"]), "ns_"),
 				accessor:      asString(entry["accessor"]),
-				v2:            asString(asMap(entry["options"])["version"]) == "2",
+				v2:            isVersion2(entry),
 			}
 			r.gains.mounts = append(r.gains.mounts, m)
 
@@ -64,6 +64,8 @@ func (r *namespaceCopy) enableMounts(ctx context.Context) (mounts []*mount, err 
 			default:
 				if enabled := m.enable(ctx, apiPath, entry, asMap(existing[name])); enabled {
 					mounts = append(mounts, m)
+				} else {
+					r.followed.Delete(r.path + m.path)
 				}
 			}
 		}
@@ -173,6 +175,12 @@ func (m *mount) qualifiedType() string {
 }
 
 func (m *mount) isAuthMethod() bool { return strings.HasPrefix(m.path, "auth/") }
+
+func (m *mount) isKV() bool { return m.mountType == "kv" || m.mountType == "generic" }
+
+func isVersion2(entry map[string]any) bool {
+	return asString(asMap(entry["options"])["version"]) == "2"
+}
 
 // withholdReason returns the reason not to copy the mount's content, or "".
 func (m *mount) withholdReason() string {

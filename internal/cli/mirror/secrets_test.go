@@ -1,0 +1,83 @@
+package mirror
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// startKV starts a fake server with one mount, kv/. It stores each write, unless the path is denied.
+func startKV(t *testing.T, mountType, version, denied string) *api.Client {
+	var stored sync.Map
+	stored.Store("auth/token/lookup-self", map[string]any{})
+	stored.Store("sys/mounts", map[string]any{"kv/": map[string]any{
+		"type": mountType, "options": map[string]any{"version": version}, "config": map[string]any{},
+	}})
+	stored.Store("kv", map[string]any{"keys": []string{"a"}})
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		path := strings.Trim(strings.TrimPrefix(r.URL.Path, "/v1"), "/")
+		data, exists := stored.Load(path)
+		switch {
+		case path == denied:
+			http.Error(w, `{"errors":["permission denied"]}`, http.StatusForbidden)
+		case r.Method == http.MethodPut:
+			var body map[string]any
+			if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
+				t.Error(err)
+			}
+			stored.Store(path, body)
+		case !exists:
+			http.Error(w, `{"errors":[]}`, http.StatusNotFound)
+		default:
+			if err := json.NewEncoder(w).Encode(map[string]any{"data": data}); err != nil {
+				t.Error(err)
+			}
+		}
+	}))
+	t.Cleanup(server.Close)
+
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
+}
+
+func putSecret(t *testing.T, client *api.Client, data map[string]any) {
+	t.Helper()
+	if _, err := client.Logical().Write("kv/a", data); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func syncOnce(t *testing.T, from, to *api.Client) *Mirror {
+	t.Helper()
+	m := New(Config{From: from, To: to, Progress: func(text string) { t.Error(text) }})
+	if _, err := m.Run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func TestEventsSkipMountsThatAreNotCopied(t *testing.T) {
+	for name, to := range map[string]*api.Client{
+		"copied":   startKV(t, "kv", "1", ""),
+		"refused":  startKV(t, "transit", "", ""),
+		"withheld": startKV(t, "kv", "1", "sys/mounts/kv/tune"),
+	} {
+		from := startKV(t, "kv", "1", "")
+		m := syncOnce(t, from, to)
+
+		putSecret(t, from, map[string]any{"key": "value"})
+		m.handleEvent(t.Context(), "kv/a")
+		if got, err := read(t.Context(), to, "kv/a"); err != nil || (got != nil) != (name == "copied") {
+			t.Errorf("the %s mount has %v: %v", name, got, err)
+		}
+	}
+}
