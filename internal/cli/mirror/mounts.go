@@ -106,6 +106,10 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		m.reportLoss(m.path, "the new server has a mount of type "+asString(existing["type"])+" at this path; disable that mount first")
 		return false
 	}
+	if existing != nil && m.isKV() && isVersion2(existing) != m.v2 {
+		m.reportLoss(m.path, "the new server has a mount with a different KV version at this path; move or disable that mount first")
+		return false
+	}
 
 	config := withoutNils(asMap(entry["config"]))
 	delete(config, "user_lockout_config") // lockout settings can be set only at the tune path, which uses different field names

@@ -81,3 +81,15 @@ func TestEventsSkipMountsThatAreNotCopied(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusesAnotherKVVersion(t *testing.T) {
+	for _, c := range []struct {
+		from, to string
+		copied   int
+	}{{"2", "1", 0}, {"2", "", 0}, {"1", "2", 0}, {"", "1", 1}, {"2", "2", 1}} {
+		m := syncOnce(t, startKV(t, "kv", c.from, ""), startKV(t, "kv", c.to, ""))
+		if got := len(m.report.Mounts); got != c.copied {
+			t.Errorf("version %q to %q: %d mounts were copied, want %d", c.from, c.to, got, c.copied)
+		}
+	}
+}
