@@ -99,9 +99,12 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	}
 
 	copied := m.lastState(m.path + name)
-	sourceChanged := copied.isSet() && copied != stateOf(data)
-	if sourceChanged {
-		dstData, err := read(ctx, m.to, m.path+name)
+	if copied == stateOf(data) {
+		return nil
+	}
+
+	dstData, err := read(ctx, m.to, m.path+name)
+	if copied.isSet() {
 		if err != nil {
 			return m.reportFailedComparison(m.path+name, err)
 		}
@@ -110,18 +113,18 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 				"to get the old server's data, delete the secret on the new server")
 			return nil
 		}
+	}
 
-		// writeOrReport would skip a change that only removes keys.
+	// writeOrReport would skip a change that only removes keys.
+	if err != nil || !equalJSON(dstData, data) {
 		if _, err := m.to.Logical().WriteWithContext(ctx, m.path+name, data); err != nil {
 			m.reportLoss(m.path+name, "the new server rejected it: "+summarizeError(err))
 			return nil
 		}
 		m.countWrite()
-		m.saveState(m.path+name, stateOf(data))
-		return nil
 	}
 
-	m.writeOrReport(ctx, m.path+name, data)
+	m.saveState(m.path+name, stateOf(data))
 	return nil
 }
 

@@ -93,3 +93,19 @@ func TestRefusesAnotherKVVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestCopiesRemovedKeysAfterRestart(t *testing.T) {
+	from, to := startKV(t, "kv", "1", ""), startKV(t, "kv", "1", "")
+	putSecret(t, from, map[string]any{"kept": "1", "removed": "1"})
+	syncOnce(t, from, to)
+
+	putSecret(t, from, map[string]any{"kept": "1"})
+	syncOnce(t, from, to)
+	if got, err := read(t.Context(), to, "kv/a"); err != nil || len(got) != 1 {
+		t.Errorf("kv/a is %v: %v", got, err)
+	}
+
+	if m := syncOnce(t, from, to); m.writes != 0 {
+		t.Errorf("%d writes without a change", m.writes)
+	}
+}
