@@ -127,7 +127,7 @@ func (c *credential) read() (string, error) {
 // removeAfterLogin deletes the file if c.Remove is set. It is called only after the login. If the agent exits before logging in, the
 // file is still there for the next start.
 func (c *credential) removeAfterLogin() {
-	if !c.Remove {
+	if !c.Remove || c.mayBeRewritten() {
 		return
 	}
 
@@ -141,6 +141,17 @@ func (c *credential) removeAfterLogin() {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.logger.Warn("failed to remove the credential file", "error", err)
 	}
+}
+
+// mayBeRewritten reports whether the file may hold an unused credential. An empty file may be about to receive one.
+func (c *credential) mayBeRewritten() bool {
+	if info, err := os.Stat(c.Path); err != nil || !info.Mode().IsRegular() {
+		return false // reading a named pipe again would block
+	}
+
+	uncached := credential{CredentialFile: c.CredentialFile}
+	current, err := uncached.read()
+	return err != nil || current != c.value
 }
 
 func (c *credential) changed() bool {
