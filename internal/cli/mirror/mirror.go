@@ -55,7 +55,7 @@ type syncState struct {
 	sum     [sha256.Size]byte
 	created string // created and version are set only for a KV v2 secret
 	version int64
-	partial bool // a write failed, and version is the last one known to be copied
+	partial bool // the copy may differ from the source; in KV v2, version is the last one known to be copied
 }
 
 // isSet reports whether a sync has saved this state.

@@ -104,26 +104,31 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	}
 
 	dstData, err := read(ctx, m.to, m.path+name)
-	if copied.isSet() {
-		if err != nil {
-			return m.reportFailedComparison(m.path+name, err)
-		}
-		if dstData != nil && m.modifiedSinceCopy(dstData, copied) {
-			m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server; "+
-				"to get the old server's data, delete the secret on the new server")
-			return nil
-		}
+	if err != nil && copied.isSet() {
+		return m.reportFailedComparison(m.path+name, err)
+	}
+	if equalJSON(dstData, data) {
+		m.saveState(m.path+name, stateOf(data))
+		return nil
+	}
+
+	// Without a state, keys that were removed on the old server look like keys that were added on the new one.
+	if !copied.isSet() && containsFields(dstData, data) {
+		copied = syncState{partial: true} // matches neither server, so later syncs keep the keys too
+		m.saveState(m.path+name, copied)
+	}
+	if copied.isSet() && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
+		m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server, or has more keys there; "+
+			"to get the old server's data, delete the secret on the new server")
+		return nil
 	}
 
 	// writeOrReport would skip a change that only removes keys.
-	if err != nil || !equalJSON(dstData, data) {
-		if _, err := m.to.Logical().WriteWithContext(ctx, m.path+name, data); err != nil {
-			m.reportLoss(m.path+name, "the new server rejected it: "+summarizeError(err))
-			return nil
-		}
-		m.countWrite()
+	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+name, data); err != nil {
+		m.reportLoss(m.path+name, "the new server rejected it: "+summarizeError(err))
+		return nil
 	}
-
+	m.countWrite()
 	m.saveState(m.path+name, stateOf(data))
 	return nil
 }

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -94,18 +95,28 @@ func TestRefusesAnotherKVVersion(t *testing.T) {
 	}
 }
 
-func TestCopiesRemovedKeysAfterRestart(t *testing.T) {
+func TestExtraKeysAreKeptAndReportedAfterRestart(t *testing.T) {
 	from, to := startKV(t, "kv", "1", ""), startKV(t, "kv", "1", "")
-	putSecret(t, from, map[string]any{"kept": "1", "removed": "1"})
+	putSecret(t, from, map[string]any{"shared": "1"})
 	syncOnce(t, from, to)
-
-	putSecret(t, from, map[string]any{"kept": "1"})
-	syncOnce(t, from, to)
-	if got, err := read(t.Context(), to, "kv/a"); err != nil || len(got) != 1 {
-		t.Errorf("kv/a is %v: %v", got, err)
-	}
-
 	if m := syncOnce(t, from, to); m.writes != 0 {
 		t.Errorf("%d writes without a change", m.writes)
+	}
+
+	putSecret(t, to, map[string]any{"shared": "1", "added": "1"})
+	m := syncOnce(t, from, to)
+	for _, value := range []string{"1", "2"} {
+		putSecret(t, from, map[string]any{"shared": value})
+		report, err := m.Run(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if !strings.Contains(fmt.Sprint(report.Lost), "kv/a") {
+			t.Errorf("the report has %v", report.Lost)
+		}
+		if got, err := read(t.Context(), to, "kv/a"); err != nil || got["added"] != "1" {
+			t.Errorf("kv/a is %v: %v", got, err)
+		}
 	}
 }
