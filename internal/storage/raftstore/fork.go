@@ -17,11 +17,7 @@ func (h *home) saveFork(log raft.LogStore, applied uint64) error {
 		return err
 	}
 
-	index := max(last, applied)
-	for h.hasSaved(index) { // that copy may be of yet another history
-		index++
-	}
-
+	index := h.unusedIndex(max(last, applied))
 	err = h.saveAs(index, func(dir string) {
 		if err := h.applyLogTo(dir, log); err != nil {
 			h.logger.Error("the saved data lacks the last entries of the log", "error", err)

@@ -69,12 +69,24 @@ func (h *home) hasSaved(index uint64) bool {
 	return err == nil
 }
 
+// unusedIndex returns the first index, from index on, that names no copy. An existing copy may be of another history.
+func (h *home) unusedIndex(index uint64) uint64 {
+	for h.hasSaved(index) {
+		index++
+	}
+	return index
+}
+
 // Verdict returns the last Verdict that was set, in this process or an earlier one.
 func (s *Store) Verdict() Verdict { return *s.home.verdict.Load() }
 
 // SetVerdict stores v, and saves a suspect state. v takes effect even if the disk fails: call SetVerdict again then.
+// It raises a new SuspectSince that already names a copy.
 func (s *Store) SetVerdict(v Verdict) error {
 	h := s.home
+	if v.SuspectSince != 0 && v.SuspectSince != s.Verdict().SuspectSince {
+		v.SuspectSince = h.unusedIndex(v.SuspectSince)
+	}
 	h.verdict.Store(&v)
 
 	if err := h.writeVerdict(); err != nil {
@@ -140,7 +152,7 @@ func (h *home) saveIfSuspect() error {
 	if err != nil {
 		return err
 	}
-	return h.saveState(applied)
+	return h.saveState(h.unusedIndex(applied))
 }
 
 // saveState copies the current state to a directory named after index, unless that exists. The copy outlasts later
