@@ -3,6 +3,7 @@ package raftstore
 import (
 	"errors"
 	"fmt"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,10 +19,19 @@ func (h *home) saveFork(log raft.LogStore, applied uint64) error {
 	}
 
 	index := h.unusedIndex(max(last, applied))
-	err = h.saveAs(index, func(dir string) {
-		if err := h.applyLogTo(dir, log); err != nil {
-			h.logger.Error("the saved data lacks the last entries of the log", "error", err)
+	err = h.saveAs(index, func(dir string) error {
+		err := h.applyLogTo(dir, log)
+		if err == nil {
+			return nil
 		}
+
+		// Only unreadable data may be left out, because no retry would save it.
+		isUnreadable := IsDamage(err) || errors.Is(err, errEntry) || h.stateDamage() != nil
+		if !isUnreadable || errors.Is(err, syscall.ENOSPC) {
+			return err
+		}
+		h.logger.Error("the saved data lacks the last entries of the log", "error", err)
+		return nil
 	})
 	if err != nil {
 		return err

@@ -164,16 +164,18 @@ func (h *home) saveState(index uint64) error {
 	if h.hasSaved(index) {
 		return nil
 	}
-	return h.saveAs(index, func(string) {})
+	return h.saveAs(index, func(string) error { return nil })
 }
 
 // saveAs copies the current state, calls complete to finish the copy, and then names it after index. The caller holds h.saving.
-func (h *home) saveAs(index uint64, complete func(dir string)) error {
+func (h *home) saveAs(index uint64, complete func(dir string) error) error {
 	tmp := h.path("mismatch.tmp")
 	if err := h.checkpoint(tmp); err != nil {
 		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.savedPath(index), err)
 	}
-	complete(tmp)
+	if err := complete(tmp); err != nil {
+		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.savedPath(index), err)
+	}
 
 	if err := h.fs.Rename(tmp, h.savedPath(index)); err != nil {
 		return fmt.Errorf("raftstore: save this node's data: %w", err)
