@@ -41,6 +41,8 @@ type pendingChange struct {
 	sealVersion uint64    // of core/seal
 	planProbe   sealProbe // opens only with the seal keys that the plan was created with
 	given       seal.Ceremony
+
+	commitWarnings []string // from the last check of the peers; they replace warnings once the change is complete
 }
 
 func (c *pendingChange) status(required int) sys.SealChange {
@@ -273,6 +275,7 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	}
 
 	st.Complete = true
+	st.Warnings = c.commitWarnings
 	st.Progress = config.Threshold
 	return st, nil
 }
@@ -369,7 +372,7 @@ func (c *pendingChange) commit(
 	if err != nil {
 		return marker, err
 	}
-	c.warnings = warnings
+	c.commitWarnings = warnings
 
 	if rotatesRootKey {
 		if err := m.Barrier.Rekey(ctx, tx, request.RootKey); err != nil {
