@@ -37,7 +37,8 @@ const awsSharedVariables = "shared variables"
 // awsVariables keeps environment variables meant for the snapshot bucket from overriding the stanza. The seal
 // still reads them as a last resort, unless they describe a bucket outside AWS.
 func awsVariables(p map[string]string, hasRestoreBlock bool, getenv func(string) string) func(string) string {
-	if disallowed, _ := strconv.ParseBool(p["disallow_env_vars"]); disallowed {
+	value, _ := ReadSetting("disallow_env_vars", p["disallow_env_vars"]) // openSeal reports the errors
+	if disallowed, _ := strconv.ParseBool(value); disallowed {
 		return func(string) string { return "" }
 	}
 	if hasRestoreBlock {

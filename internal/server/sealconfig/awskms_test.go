@@ -21,6 +21,7 @@ func TestAWSKMSVariables(t *testing.T) {
 		"variables":         {stanza, "", bucket + "AWS_DEFAULT_REGION=us-west-1 VAULT_AWSKMS_SEAL_KEY_ID=b AWS_KMS_ENDPOINT=e", "b us-west-2 VARIABLE token e"},
 		"wrapper's key":     {stanza, "", "AWS_DEFAULT_REGION=us-west-1 VAULT_AWSKMS_SEAL_KEY_ID=b AWSKMS_WRAPPER_KEY_ID=c", "c us-west-1 STANZA"},
 		"disallowed":        {stanza + "disallow_env_vars = true", "", bucket + "VAULT_AWSKMS_SEAL_KEY_ID=b", "alias/a eu-west-1 STANZA"},
+		"disallowed by env": {stanza + `disallow_env_vars = "env://STRICT"`, "", bucket + "STRICT=true VAULT_AWSKMS_SEAL_KEY_ID=b", "alias/a eu-west-1 STANZA"},
 		"region of an ARN":  {`kms_key_id = "arn:aws:kms:eu-west-1:1:key/k"`, "", "AWS_REGION=us-west-2", "arn:aws:kms:eu-west-1:1:key/k"},
 		"bucket elsewhere":  {stanza, "", bucket + "AWS_ENDPOINT_URL=https://minio.example.com", "alias/a eu-west-1 STANZA"},
 		"bucket to restore": {stanza, restore, bucket, "alias/a eu-west-1 STANZA true"},
