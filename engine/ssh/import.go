@@ -40,10 +40,12 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			return nil
 		}
 
-		if r.Text("key_type") == typeOTP {
+		isOTP := r.Text("key_type") == typeOTP
+		stored, err := into.TryWrite(ctx, "roles/"+name, convertRole(r))
+		if stored && isOTP {
 			passwordRoles = append(passwordRoles, name)
 		}
-		return into.Write(ctx, "roles/"+name, convertRole(r))
+		return err
 	})
 	if err != nil {
 		return err

@@ -79,3 +79,15 @@ func TestImport(t *testing.T) {
 		}
 	}
 }
+
+func TestImportLeavesRejectedRolesOutOfZeroAddress(t *testing.T) {
+	t.Parallel()
+	m := mount(t)
+	takeovertest.Import(t, m.Mounted, map[string]string{
+		"config/zeroaddress": `{"roles":["hosts"]}`,
+		"roles/hosts":        `{"key_type":"otp","default_user":"ubuntu","only_mondays":true}`,
+	})
+
+	m.write("roles/hosts", body{"key_type": "otp", "default_user": "ubuntu", "cidr_list": "10.0.0.0/8"})
+	m.wantInvalid("creds/hosts", body{"ip": "192.168.0.1"}, "192.168.0.1")
+}
