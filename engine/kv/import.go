@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // compactData strips whitespace from a JSON object. It rejects other values, oversized data and invalid UTF-8.
@@ -336,6 +338,9 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	for n := first; n <= s.current; n++ {
 		v := s.versions[n]
 		data, err := s.loadVersionData(from, n, &v)
+		if err != nil && !isBadRecord(err) {
+			return err
+		}
 		if err != nil {
 			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
 			v.destroyed = true
@@ -363,6 +368,12 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 		}
 		return nil
 	})
+}
+
+// isBadRecord reports whether the record itself caused err. After any other error, a second import may be able to read the record.
+func isBadRecord(err error) bool {
+	_, rejected := errors.AsType[*engine.Error](err)
+	return rejected || errors.Is(err, vaultstorage.ErrDamaged)
 }
 
 // allAuthors must be called after s.history is complete.
