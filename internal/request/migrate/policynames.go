@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -49,18 +50,23 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 		}
 	}
 	for prefix, holder := range holders {
-		if err := r.eachRecord(prefix, func(_ string, value []byte) error { return check(holder, grantedPolicies(value)) }); err != nil {
+		err := r.eachRecord(prefix, func(path string, value []byte) error { return check(holder, grantedPolicies(path, value)) })
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because a field
-// that lists policies always has "policies" in its name.
-func grantedPolicies(record []byte) (names []string) {
-	var fields map[string]json.RawMessage
+// grantedPolicies returns the policy names and patterns in the JSON object stored at path. A field that lists policies has
+// "policies" in its name, except in GitHub's team and user mappings.
+func grantedPolicies(path string, record []byte) (names []string) {
+	var fields takeover.Record
 	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies
+
+	if strings.HasPrefix(path, "struct/map/teams/") || strings.HasPrefix(path, "struct/map/users/") {
+		names = strings.Split(fields.Text("value"), ",")
+	}
 
 	for key, value := range fields {
 		key = strings.ToLower(key)

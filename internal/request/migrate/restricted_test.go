@@ -158,6 +158,25 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 	}
 }
 
+func TestGitHubMappingsGrantNoOwnPolicy(t *testing.T) {
+	c := loadRestricted(t,
+		patch{"core/auth/gh", "", `{"path":"github/","type":"github","uuid":"gh","accessor":"auth_github_1"}`},
+		patch{"auth/gh/struct/map/teams/unrelated", "", `{"key":"unrelated","value":"default, Of-Team"}`},
+		patch{"auth/gh/struct/map/users/alice", "", `{"key":"alice","value":"of-alice"}`})
+	for name, wantRefused := range map[string]bool{"of-team": true, "of-alice": true, "unrelated": false} {
+		c.Run(t, func(t *testing.T, s *activetest.Server) {
+			s.Grant(name, `path "*" { capabilities = ["read"] }`)
+			_, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{})
+			if (err != nil) != wantRefused {
+				t.Errorf("with a policy %s here, the import returns %v", name, err)
+			}
+			if err != nil && !strings.Contains(err.Error(), "auth/github/") {
+				t.Errorf("the error does not name the mount: %v", err)
+			}
+		})
+	}
+}
+
 // The import fails if an object cannot be skipped and has a restriction that this server cannot enforce.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
