@@ -168,20 +168,23 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 }
 
 // isTokenDropped reports whether the token or an ancestor is missing from the export or belongs to the old root namespace.
+// It also reports true if the token's ancestors form a cycle.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
-	if nsID == namespace.RootID {
-		return true
-	}
-	parent, found := p.parents[id+"."+nsID]
-	if !found {
-		return true
-	}
-	if parent == "" {
-		return false
-	}
+	for range len(p.parents) { // only a cycle takes more steps
+		if nsID == namespace.RootID {
+			return true
+		}
+		parent, found := p.parents[id+"."+nsID]
+		if !found {
+			return true
+		}
+		if parent == "" {
+			return false
+		}
 
-	parentID, parentNS, _ := strings.Cut(parent, ".")
-	return p.isTokenDropped(parentID, parentNS)
+		id, nsID, _ = strings.Cut(parent, ".")
+	}
+	return true
 }
 
 func (p *exportImporter) finishReport() {

@@ -14,3 +14,17 @@ func TestTokensInACycleAreWithheld(t *testing.T) {
 		}
 	}
 }
+
+func TestExportedTokensInACycleAreDropped(t *testing.T) {
+	p := &exportImporter{parents: map[string]string{"a.ns": "", "b.ns": "a.ns", "c.ns": "b.ns"}}
+	if p.isTokenDropped("c", "ns") {
+		t.Error("a token that descends from all other tokens is dropped")
+	}
+
+	p.parents["a.ns"] = "b.ns"
+	for _, id := range []string{"a", "b", "c"} {
+		if !p.isTokenDropped(id, "ns") {
+			t.Errorf("token %s is imported", id)
+		}
+	}
+}
