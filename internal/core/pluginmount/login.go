@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // login is what a token stores so that its plugin can renew it (docs/format/plugins.md).
@@ -125,10 +126,40 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 	groupsMayBeStale := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, isFromLogin)
 	if groupsMayBeStale {
 		renewed.Alias = "" // a renewal without an alias leaves the entity's external groups unchanged
-	} else {
-		renewed.Alias = l.Alias
+		return renewed, nil
+	}
+
+	renewed.Alias = l.Alias
+	renewed.Groups = nil
+	for _, group := range resp.Auth.Groups {
+		if group.ID == fromLogin && slices.Contains(l.Groups, group.Name) { // the entity may have left the group since the login
+			isMember, err := b.isMember(ctx, req.Mount.Accessor, l.Alias, group.Name)
+			if err != nil {
+				return nil, err
+			}
+			if !isMember {
+				continue
+			}
+		}
+		renewed.Groups = append(renewed.Groups, group.Name)
 	}
 	return renewed, nil
+}
+
+// isMember reports whether the entity of alias is in the external group of groupAlias.
+func (b *backend) isMember(ctx context.Context, accessor, alias, groupAlias string) (bool, error) {
+	identities := b.host.Identities.In(b.ns)
+	tx := storage.Begin(b.host.Store)
+	entity, err := identities.EntityByLogin(ctx, tx, accessor, alias)
+	if err != nil {
+		return false, err
+	}
+
+	group, err := identities.GroupByLogin(ctx, tx, accessor, groupAlias)
+	if err != nil {
+		return false, err
+	}
+	return entity != nil && group != nil && slices.Contains(entity.Groups, group.ID), nil
 }
 
 // role resolves the role of a login at path, for quotas.

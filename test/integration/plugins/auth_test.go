@@ -120,3 +120,25 @@ func TestLoginJoinsEntityAndGroups(t *testing.T) {
 	_, err := tryLogin(s.root, m, nil)
 	refused(t, err, 403, "")
 }
+
+// The plugin appends to the groups of the login, one of which the entity has since left.
+func TestRenewalDoesNotRestoreGroups(t *testing.T) {
+	notOnVault(t)
+	t.Parallel()
+	s := sharedServer(t)
+	p, m := mountSample(t, s, "auth")
+	accessor := s.root.read(t, sysPath(m)).Data["accessor"]
+	for _, name := range []string{"joined", "kept", "left"} {
+		group := s.root.write(t, "identity/group", object{"name": p.name + name, "type": "external", "policies": name}).Data["id"]
+		s.root.write(t, "identity/group-alias", object{"name": name, "mount_accessor": accessor, "canonical_id": group})
+	}
+
+	s.root.write(t, m+"/data/groups", object{"value": "kept left unmapped"})
+	first := s.root.withToken(login(t, s.root, m, object{"name": "appender"}).ClientToken)
+	s.root.write(t, m+"/data/groups", object{"value": "kept"})
+	login(t, s.root, m, object{"name": "appender"})
+
+	s.root.write(t, m+"/data/groups", object{"value": "joined"})
+	first.write(t, "auth/token/renew-self", nil)
+	equal(t, "policies of the identity", first.read(t, "auth/token/lookup-self").Data["identity_policies"], []string{"joined", "kept"})
+}

@@ -122,6 +122,9 @@ func (b *backend) renewToken(ctx context.Context, req *logical.Request, _ *frame
 		return nil, errors.Join(err, errors.New("the users are locked"))
 	}
 	groups, err := groupAliases(ctx, req.Storage)
+	if req.Auth.Metadata["name"] == "appender" {
+		groups = append(req.Auth.GroupAliases, groups...)
+	}
 	resp := &logical.Response{Auth: req.Auth}
 	resp.Auth.TTL, resp.Auth.MaxTTL, resp.Auth.GroupAliases = time.Hour, 2*time.Hour, groups
 	return resp, err
