@@ -138,7 +138,7 @@ func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestR
 	if resp.Auth != nil {
 		out.Grant, err = newGrant(path, resp.Auth)
 		if err != nil {
-			return nil, err
+			return &engine.Response{Lease: out.Lease}, err // the gateway revokes the secret
 		}
 	}
 

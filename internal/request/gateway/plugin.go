@@ -111,6 +111,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	storage.MarkExternal(ctx)
 	result, err := v.handler(ctx, v.engReq)
 	if err != nil {
+		g.issuer.revokeUnrecorded(ctx, v, result)
 		return nil, nonRetryable(err)
 	}
 

@@ -124,3 +124,14 @@ func TestNamespaceHasOwnDataAndLeases(t *testing.T) {
 	s.root.delete(t, "sys/namespaces/"+team.Namespace())
 	poll.Until(t, "only the root namespace's user is left", func() bool { return slices.Equal(p.users(t), []string{kept}) })
 }
+
+func TestSecretWithInvalidAuthIsRevoked(t *testing.T) {
+	notOnVault(t)
+	t.Parallel()
+	s := sharedServer(t)
+	p, m := mountSample(t, s, "secret")
+
+	refused(t, s.root.tryWrite(m+"/creds", object{"uses": -1}), 502, "no token was issued")
+	equal(t, "users created", p.count(t, "create"), 1)
+	equal(t, "users left", len(p.users(t)), 0)
+}

@@ -45,6 +45,9 @@ func (b *backend) createUser(ctx context.Context, req *logical.Request, d *frame
 	}
 	resp := b.Secret("user").Response(map[string]any{"username": name}, map[string]any{"user": name, "internal": "internal-" + name})
 	resp.Secret.TTL, resp.Secret.MaxTTL = seconds(d, "ttl"), 2*time.Hour
+	if uses := d.Get("uses").(int); uses != 0 {
+		resp.Auth = &logical.Auth{NumUses: uses}
+	}
 	return resp, nil
 }
 
