@@ -83,7 +83,11 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 		if addr := response.LeaderAddr; addr != "" && addr != a.ownAddr && !slices.Contains(peers, addr) {
 			more, err := a.announce(ctx, m, []string{addr})
 			accepted = append(accepted, more...)
-			refusal = errors.Join(refusal, err)
+			if rpc.Status(err) == statusDuplicate {
+				refusal = errors.Join(err, refusal) // Run sees only the first status
+			} else {
+				refusal = errors.Join(refusal, err)
+			}
 			break
 		}
 	}
