@@ -177,10 +177,13 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 		return err
 	}
 
-	if !wasMounted {
+	if !hasFiles(v.path) { // a previous process may have crashed right after mounting
 		if err := v.writeInitialFiles(ctx); err != nil {
 			err = errors.Join(err, v.Close(true))
-			return errors.Join(err, unmount(v.path))
+			if !wasMounted {
+				err = errors.Join(err, unmount(v.path))
+			}
+			return err
 		}
 	}
 

@@ -15,6 +15,12 @@ import (
 // Applications watch this link to detect that the files have changed.
 const dataLink = "..data"
 
+// hasFiles reports whether replaceFiles has written a set of files to dir.
+func hasFiles(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, dataLink))
+	return err == nil
+}
+
 // replaceFiles atomically replaces the content of dir with files, so a reader sees either all old or all new files. group is the
 // group ID of the files; -1 leaves them in root's group.
 func replaceFiles(dir string, files []volume.File, group int) error {
