@@ -8,11 +8,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-const maxCertFile = 4 << 20 // bytes; far more than a system's CA bundle
+const (
+	maxCertFile = 4 << 20 // bytes; far more than a system's CA bundle
+	maxSymlinks = 40      // in one path, as in Linux
+)
 
 var errForbiddenPath = errors.New("the path leads to the volumes of pods, or to /dev, /proc or /sys")
 
@@ -56,27 +60,12 @@ func socketPath(address string) string {
 
 // checkPath checks every step of path, because a pod can change a symbolic link in its own volume after the check.
 func checkPath(path string, forbidden []string) error {
-	current := "/"
-	if !filepath.IsAbs(path) {
-		var err error
-		current, err = os.Getwd()
-		if err != nil {
-			return err
-		}
+	resolved, err := resolvePath(path, forbidden)
+	if err != nil {
+		return err
 	}
 
-	for element := range strings.SplitSeq(path, "/") {
-		next, err := filepath.EvalSymlinks(filepath.Join(current, element))
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(forbidden, func(dir string) bool { return strings.HasPrefix(next+"/", dir+"/") }) {
-			return errForbiddenPath
-		}
-		current = next
-	}
-
-	info, err := os.Stat(current)
+	info, err := os.Stat(resolved)
 	if err != nil {
 		return err
 	}
@@ -84,4 +73,48 @@ func checkPath(path string, forbidden []string) error {
 		return fmt.Errorf("%s is too large for a certificate or key", path)
 	}
 	return nil
+}
+
+// resolvePath is like filepath.EvalSymlinks, but fails if any step enters a forbidden directory, even within a link's target.
+func resolvePath(path string, forbidden []string) (string, error) {
+	if !filepath.IsAbs(path) {
+		dir, err := os.Getwd()
+		if err != nil {
+			return "", err
+		}
+		path = dir + "/" + path // filepath.Join would remove "link/.."
+	}
+
+	current := "/"
+	links := 0
+	for path != "" {
+		element, rest, _ := strings.Cut(path, "/")
+		next := filepath.Join(current, element)
+		if slices.ContainsFunc(forbidden, func(dir string) bool { return strings.HasPrefix(next+"/", dir+"/") }) {
+			return "", errForbiddenPath
+		}
+
+		info, err := os.Lstat(next)
+		if err != nil {
+			return "", err
+		}
+		if info.Mode()&fs.ModeSymlink == 0 {
+			current, path = next, rest
+			continue
+		}
+
+		links++
+		if links > maxSymlinks {
+			return "", syscall.ELOOP
+		}
+		target, err := os.Readlink(next)
+		if err != nil {
+			return "", err
+		}
+		if filepath.IsAbs(target) {
+			current = "/"
+		}
+		path = target + "/" + rest
+	}
+	return current, nil
 }
