@@ -32,8 +32,8 @@ func (m *Method) ownCluster(conf *config) (kube.Config, bool) {
 	}
 
 	own := kube.Config{URL: host, CA: readCA, RoundTrip: m.roundTrip}
-	isPodAddress := strings.TrimSuffix(host, ":443") == strings.TrimSuffix(m.pod.Host(), ":443")
-	if isPodAddress || ownAPIServer.MatchString(host) {
+	isAPIServerAddress := strings.TrimSuffix(host, ":443") == strings.TrimSuffix(m.pod.Host(), ":443")
+	if isAPIServerAddress || ownAPIServer.MatchString(host) {
 		return own, true
 	}
 

@@ -153,8 +153,8 @@ func (f *staticFailure) apply(s *static) {
 		s.Doubt-- // the attempt was counted when it started, and is now known to have had no effect
 	}
 
-	hasLoginResult := f.workingPassword != "" || f.currentRefused
-	if hasLoginResult {
+	hasPasswordEvidence := f.workingPassword != "" || f.currentRefused
+	if hasPasswordEvidence {
 		s.Probed = f.workingPassword == "" || f.assumed // no login succeeded
 	}
 	if f.workingPassword != "" {

@@ -43,8 +43,8 @@ func recoverPlain(ctx context.Context, req *engine.Request, from engine.Source) 
 }
 
 // recoverData recovers a version 2 secret. It never removes or renumbers a live version.
-// A requested version that was destroyed is refilled in place, and a missing secret gets its history back.
-// Any other write adds the snapshot's value as a new version.
+// A requested version that was destroyed is refilled in place. If no version is requested, a missing secret gets its history back.
+// A copy, like any other write, adds the snapshot's value as a new version.
 func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (none engine.Recovered, err error) {
 	if err := checkPath(req.Data.String("path")); err != nil {
 		return none, err

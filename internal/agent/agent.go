@@ -205,8 +205,8 @@ func (a *Agent) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
 
-	triedToken, err := a.session.Revoke(ctx) // revoking the token revokes its leases too
-	if !triedToken && err == nil && a.store != nil {
+	triedToRevokeToken, err := a.session.Revoke(ctx) // revoking the token revokes its leases too
+	if !triedToRevokeToken && err == nil && a.store != nil {
 		err = a.store.Revoke(ctx)
 	}
 	if err != nil {

@@ -183,7 +183,7 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	shares := keys.fromFile
 	switch {
 	case shares != nil: // from -key-file
-	case c.ReadPassword == nil: // there is no terminal
+	case c.ReadPassword == nil: // stdin is not a terminal
 		text, err := c.pipedSecret(ctx, "Unseal Key")
 		if err != nil {
 			return nil, usagef("No keys on stdin. The snapshot needs %s. "+

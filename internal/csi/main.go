@@ -60,8 +60,8 @@ func (o *options) flags(f *flag.FlagSet) {
 	f.StringVar(&o.spec.Mount, "vault-mount", "kubernetes", "`path` of the auth method that pods log in with")
 	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; an empty address disables the endpoint")
 
-	f.BoolFunc("debug", "the same as -log-level=debug", func(stringFlag string) error {
-		on, err := strconv.ParseBool(stringFlag)
+	f.BoolFunc("debug", "the same as -log-level=debug", func(value string) error {
+		on, err := strconv.ParseBool(value)
 		if on {
 			o.log.Level = "debug"
 		}

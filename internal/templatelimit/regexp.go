@@ -14,7 +14,7 @@ const (
 	maxUnicodeClasses = 256      // parsing allocates a table of several KiB for each
 	maxRegexpMemory   = 16 << 20 // of all patterns of one RegexpBudget
 	maxInstructions   = 10_000
-	maxGroupSlots     = 500_000   // countInstructions times groups: each thread of a search has its own copy of the groups
+	maxGroupSlots     = 500_000   // instructions times groups: each thread of a search has its own copy of the groups
 	quickSteps        = 5_000_000 // a search that cannot take more steps needs no deadline
 )
 

@@ -14,9 +14,9 @@ const (
 	// maxQuickTime is the CPU time after which a Render waits for its namespace's turn. A tenant's slow templates then share one core.
 	maxQuickTime = 250 * time.Millisecond
 
-	maxTurns = 10_000  // iterations of all loops
-	maxMade  = 8 << 20 // bytes of all lists and maps that the templates copy
-	maxCalls = 2000    // calls of other templates
+	maxIterations  = 10_000  // iterations of all loops
+	maxCopiedBytes = 8 << 20 // bytes of all lists and maps that the templates copy
+	maxCalls       = 2000    // calls of other templates
 	// maxNesting bounds the stack. It counts the blocks around an action, in its template and in the callers.
 	maxNesting = 12_000
 	// rangeNesting is a loop's weight in maxNesting. After an error, nested loops take quadratic time to unwind.
@@ -72,8 +72,8 @@ func (b *budget) chargeStep() (string, error) { return "", b.chargeTime() }
 
 func (b *budget) chargeIteration() (string, error) {
 	b.iterations++
-	if b.iterations > maxTurns {
-		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
+	if b.iterations > maxIterations {
+		return "", fmt.Errorf("loops exceed %d iterations", maxIterations)
 	}
 	return b.chargeStep()
 }

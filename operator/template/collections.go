@@ -127,8 +127,8 @@ func unset(m map[string]any, key string) map[string]any {
 }
 
 func atMost(n int) error {
-	if n > maxTurns {
-		return fmt.Errorf("more than %d elements", maxTurns)
+	if n > maxIterations {
+		return fmt.Errorf("more than %d elements", maxIterations)
 	}
 	return nil
 }
@@ -198,11 +198,11 @@ func dig(arguments ...any) (any, error) {
 	return current, nil
 }
 
-var errTooLarge = fmt.Errorf("the lists and maps that the templates create exceed %d KiB in total", maxMade>>10)
+var errTooLarge = fmt.Errorf("the lists and maps that the templates create exceed %d KiB in total", maxCopiedBytes>>10)
 
 // pay takes what an element of a list or map costs: its text, and the place for it.
 func (b *budget) pay(text string) error {
-	if b.copiedBytes += len(text) + 16; b.copiedBytes > maxMade {
+	if b.copiedBytes += len(text) + 16; b.copiedBytes > maxCopiedBytes {
 		return errTooLarge
 	}
 	return nil

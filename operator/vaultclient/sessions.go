@@ -267,7 +267,7 @@ func (ss *sessionCache) release(s *session, denied bool) {
 	}
 	isDropped := s.retired && ss.byKey[key] == nil // and not replaced
 	if isDropped && s.worked {
-		s.worked = false // each token resets the throttle only once
+		s.worked = false // another reset needs another successful request
 		ss.limits.Reset(key)
 	}
 	mustLogOut := s.retired && s.users == 0

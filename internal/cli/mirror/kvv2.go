@@ -41,7 +41,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	}
 
 	s := &versionedSecret{mount: m, name: name, srcData: srcData, dstData: dstData}
-	knownCopy := previous.created != ""                             // this process has synced the secret before
+	knownCopy := previous.created != ""                             // an earlier sync recorded this secret as a copy
 	if previous.partial && m.modifiedSinceCopy(dstData, previous) { // the failed write may have been applied
 		knownCopy = false
 	}

@@ -94,7 +94,7 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 	return all, err
 }
 
-// rehearseRestore tests a restore from the bucket of d, and records the outcome in d.
+// rehearseRestore records in d whether a restore from its bucket would work. It requests a new test only if maxAge is 0.
 func (s *Session) rehearseRestore(ctx context.Context, d *doctor.Schedule, maxAge time.Duration) {
 	result := s.schedules.Rehearse(ctx, d.Name, maxAge)
 	d.Rehearsed = result.At

@@ -160,11 +160,11 @@ func (s storedSeals) plan(ctx context.Context, configured []seal.Named) (sealPla
 		if step.Action == sys.SealRekey && step.PreviousKey == n.Key {
 			step.PreviousKey = ""
 			err := s.checkCopy(ctx, n)
-			hasOtherKey := errors.Is(err, secret.ErrOpen)
-			if err != nil && !hasOtherKey {
+			cannotOpenCopy := errors.Is(err, secret.ErrOpen)
+			if err != nil && !cannotOpenCopy {
 				return nil, unusableSeal(fmt.Errorf("seal %q: %w", n.Name, err))
 			}
-			if !hasOtherKey {
+			if !cannotOpenCopy {
 				step.Action = sys.SealKeep
 			}
 		}

@@ -39,7 +39,7 @@ func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 	}
 	defer release()
 
-	if k.pending == nil { // checkNonce has the error for a ceremony that is not in progress
+	if k.pending == nil { // checkNonce returns the error for a ceremony that is not in progress
 		return sys.VerifyStatus{}, k.leadership.checkNonce("rekey", "", "", rekeyInitCommand)
 	}
 	return r.verifyStatus(), nil

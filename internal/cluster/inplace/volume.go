@@ -62,7 +62,7 @@ func Open(root string) (*Volume, error) {
 	case vaultstorage.Detect(root) == "" && !usesSubdirectory: // a new directory
 		v.inRoot.Store(true)
 		return v, nil
-	case vaultstorage.Detect(root) == "": // Vault's files were deleted, or this node joined an imported cluster without any
+	case vaultstorage.Detect(root) == "": // Vault's files were deleted, or this node joined an imported cluster with an empty volume
 		return v, nil
 	case usesSubdirectory && hasOnlyLog(root):
 		return v, nil

@@ -45,7 +45,7 @@ func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
 	return now.Sub(c.begun) < length && wall >= 0 && wall < length
 }
 
-// invalidateThrough ends the leases of all terms up to term.
+// invalidateThrough invalidates the leases of all terms up to term.
 func (l *lease) invalidateThrough(term uint64) {
 	for old := l.invalidatedTerm.Load(); old < term; old = l.invalidatedTerm.Load() {
 		l.invalidatedTerm.CompareAndSwap(old, term)

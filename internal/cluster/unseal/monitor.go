@@ -101,7 +101,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 	var seals *Seals
 	var schedules []checkSchedule
 	var prunedInput *checkInput
-	var recheckBefore time.Time // see Recheck
+	var staleBefore time.Time // see Recheck
 	for {
 		in := s.currentInput()
 		if in.seals != seals {
@@ -120,7 +120,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 			schedule.input = in
 			if outdated {
 				schedule.pause = 0
-			} else if time.Now().Before(schedule.next) && !s.needsFreshCheck(n, recheckBefore) {
+			} else if time.Now().Before(schedule.next) && !s.needsFreshCheck(n, staleBefore) {
 				continue
 			}
 
@@ -147,7 +147,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case recheckBefore = <-s.recheck:
+		case staleBefore = <-s.recheck:
 		case <-clocktick.Next(pollInterval(in.member)):
 		}
 	}

@@ -41,7 +41,7 @@ type mountInstance struct {
 	host *Host
 	id   catalog.ID
 
-	rollingBack    atomic.Bool            // its periodic work is in progress
+	rollingBack    atomic.Bool            // a periodic or final rollback is in flight
 	lastStartError atomic.Pointer[string] // the last failed start that was logged
 
 	rolledBack atomic.Bool // its mount is disabled, and the last rollback has run

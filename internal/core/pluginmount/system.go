@@ -20,11 +20,13 @@ type systemView struct {
 
 func (s systemView) callbacks() map[string]pluginhost.Callback {
 	const service = "/pb.SystemView/"
+	cachingDisabled := func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Config.ForceNoCache) }
+
 	return map[string]pluginhost.Callback{
 		service + "DefaultLeaseTTL":            s.mountCallback(func(m *mount.Mounted) int64 { return int64(m.Mount.DefaultTTL) }),
 		service + "MaxLeaseTTL":                s.mountCallback(func(m *mount.Mounted) int64 { return int64(m.Mount.MaxTTL) }),
 		service + "LocalMount":                 s.mountCallback(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Local) }),
-		service + "CachingDisabled":            s.mountCallback(func(m *mount.Mounted) int64 { return boolToInt(m.Entry.Config.ForceNoCache) }),
+		service + "CachingDisabled":            s.mountCallback(cachingDisabled),
 		service + "Tainted":                    pluginhost.Handle(s.disabled),
 		service + "ReplicationState":           pluginhost.Handle(emptyReply),
 		service + "MlockEnabled":               pluginhost.Handle(emptyReply),

@@ -89,8 +89,8 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	return &csi.NodePublishVolumeResponse{}, nil
 }
 
-// lockPath marks path as busy until done is called. It returns an error if path is already busy.
-func (d *Driver) lockPath(path string) (done func(), err error) {
+// lockPath marks path as busy until unlock is called. It returns an error if path is already busy.
+func (d *Driver) lockPath(path string) (unlock func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 

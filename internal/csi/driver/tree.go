@@ -29,7 +29,7 @@ func replaceFiles(dir string, files []volume.File, group int) error {
 		return err
 	}
 
-	// Errors accumulate until the link is switched, because all need the same cleanup.
+	// The errors of these preparations accumulate, because all need the same cleanup.
 	err = os.Chmod(newDir, 0o755)
 	topLevelNames := map[string]bool{}
 	for _, f := range files {

@@ -30,7 +30,7 @@ func checkSize(p *pod, n *annotationSet) error {
 			Prefix, maxAnnotations>>10)
 	}
 
-	// An annotation without a secret's name applies to every secret, and each container may mount every directory.
+	// An annotation without a secret's name may apply to every secret, and each container may mount every directory.
 	perSecret := len(n.explicit["agent-inject-default-template"])
 	for _, family := range perSecretPrefixes() {
 		perSecret += len(n.explicit[family])

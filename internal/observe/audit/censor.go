@@ -47,8 +47,8 @@ func censor(line []byte, forTenant bool) ([]byte, error) {
 	requestRedacted := redactData(request, isSecret)
 	responseRedacted := redactData(response, isSecret)
 
-	belongsToTenant := request["caller_origin"] == "inside" && !isPrivate(path)
-	hideHashes := forTenant && !belongsToTenant
+	tenantMaySee := request["caller_origin"] == "inside" && !isPrivate(path)
+	hideHashes := forTenant && !tenantMaySee
 	if !requestRedacted && !responseRedacted && !hideHashes {
 		return line, nil
 	}

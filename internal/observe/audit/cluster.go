@@ -389,7 +389,7 @@ func (s *Scan) describeStart(scoped bool) string {
 	switch {
 	case s.Start == 0:
 		return "is empty"
-	case s.End.Time == math.MaxInt64: // the scan read no record
+	case s.End.Time == math.MaxInt64: // the scan found no record, or stopped at one before Query.From
 		return "has no earlier records"
 	case scoped:
 		return "begins within a minute after " + at.Truncate(time.Minute).Format(time.RFC3339)

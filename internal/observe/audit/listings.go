@@ -18,7 +18,7 @@ type listings struct {
 type cachedListing struct {
 	data, text  []byte
 	plain       []string
-	keepNumbers bool // keepNumbers are not hashed
+	keepNumbers bool // numbers are not hashed
 }
 
 // Size limits of the cache, in bytes. The upper limit applies to both a response and its audit form.

@@ -160,13 +160,13 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 	if !e.seesAll { // report only what trying the request would show
 		e.out.Rules = e.describeRule(e.set.acl.DecidingRule(op, e.path()))
 		allowedWithoutParams := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
-		sendsBody := !op.Reads() && op != engine.Recover && op != engine.Subscribe
+		mayRestrictParams := !op.Reads() && op != engine.Recover && op != engine.Subscribe
 		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool {
 			return name == "parameters" || name == "list_filter"
 		})
 		if !allowedWithoutParams {
 			e.out.Restrictions = []string{"parameters"}
-		} else if sendsBody {
+		} else if mayRestrictParams {
 			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts the request's parameters.")
 		}
 	}

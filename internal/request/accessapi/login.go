@@ -164,7 +164,7 @@ func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
 		if key, ok := strings.CutPrefix(name, prefix+"metadata."); ok {
 			alias.Metadata[key] = value
 		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
-			return nil, false // the entity is known, and has another value
+			return nil, false // the entity is known, and lacks this value
 		}
 	}
 	return h.subjects(alias)

@@ -228,7 +228,8 @@ func (l templatedLogins) holdersFor(entity *holder) (out []*holder) {
 
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
-			roles := l[alias.Accessor][key] // they have the same policies and metadata, so the first represents all
+			// These roles have the same policies and metadata, as far as the report uses them, so the first represents all.
+			roles := l[alias.Accessor][key]
 			callers := []*identity.Caller{roles[0].callerAfter(entity.caller, alias.Metadata)}
 			if roles[0].canRestore(alias.Metadata) {
 				callers = append(callers, entity.caller)

@@ -65,8 +65,8 @@ func newPathLocks() *pathLocks {
 	return &pathLocks{common: make(chan struct{}, 1), paths: map[lockKey]*pathLock{}}
 }
 
-// lockFor returns the lock of key. Call done after its last use.
-func (l *pathLocks) lockFor(key lockKey) (held chan struct{}, done func()) {
+// lockFor returns the lock of key. Call unref after its last use.
+func (l *pathLocks) lockFor(key lockKey) (held chan struct{}, unref func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -107,12 +107,12 @@ func (l *pathLocks) retry(ctx context.Context, req *Request, do func() error) er
 	}
 
 	// Take turns with the other requests for this path.
-	ownLock, dropLock := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
-	defer dropLock()
-	if err := acquire(ctx, ownLock); err != nil {
+	lock, unref := l.lockFor(lockKey{req.Namespace, token.Namespace(req.Token), req.Path})
+	defer unref()
+	if err := acquire(ctx, lock); err != nil {
 		return err
 	}
-	defer func() { <-ownLock }()
+	defer func() { <-lock }()
 	if done, err := tryUpTo(ctx, pathAttempts-freeAttempts, do); done {
 		return err
 	}

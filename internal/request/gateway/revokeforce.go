@@ -117,8 +117,8 @@ func (f *forcedRevocation) trySystem(ctx context.Context, ids []string) error {
 	return forEachConcurrently(ids, func(id string) error {
 		start := time.Now()
 		rec, err := f.revoker.revokeDetached(untilHung, f.ns, id, lease.Revocation{Essential: true})
-		systemResponded := err == nil || time.Since(start) < promptRefusal
-		if systemResponded {
+		succeededOrFailedFast := err == nil || time.Since(start) < promptRefusal
+		if succeededOrFailedFast {
 			hungTimer.Reset(hungLimit)
 		}
 

@@ -29,7 +29,7 @@ const (
 // without a valid token have a separate budget, so they cannot block the others. It is safe for concurrent use.
 type Bodies struct {
 	authenticated, anonymous budget
-	tenants                  sync.Map // top-level namespace to budget: its share of known
+	tenants                  sync.Map // top-level namespace to budget: its share of authenticated
 }
 
 // sender is who sent a large body.

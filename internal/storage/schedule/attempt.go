@@ -258,10 +258,10 @@ func (a *attempt) describe() []Snapshot {
 const cloneGrace = 2 * forkCheckEvery
 
 // expired returns the snapshots to delete. After an election this cluster may be a clone, whose records are the original's.
-// So it spares the last snapshot from before each recent election, unless an upload needs the space.
+// So it spares the last snapshot from before each recent election, unless the upload failed.
 func (a *attempt) expired(how pruning) []Snapshot {
 	expired := a.plan.expired(a.describe(), how)
-	if !a.stored { // the upload needs the space
+	if !a.stored { // the upload failed, possibly for lack of space
 		return expired
 	}
 

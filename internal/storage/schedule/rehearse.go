@@ -307,7 +307,7 @@ func (r *rehearser) dryRunRestore(ctx context.Context, t *outcome, download bool
 		return unrestorableError{err}
 	}
 
-	if blockChoseIt := t.RestoreBlock == nil; blockChoseIt {
+	if noBlockError := t.RestoreBlock == nil; noBlockError {
 		read, err := w.RestoreBlock.checkDownload(ctx, w.plan, chosen)
 		t.bytesRead += read
 		t.blockDownloadErr = err
