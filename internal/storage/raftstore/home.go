@@ -64,6 +64,9 @@ type home struct {
 	judging sync.Mutex // held while the verdict is written
 	saving  sync.Mutex // held while a state is saved
 
+	lastSaved   stateVersion // guarded by saving
+	lastSavedAs uint64       // the index in the name of that copy
+
 	repaired    atomic.Pointer[Repair]
 	purgeFailed atomic.Bool // see repairLog
 

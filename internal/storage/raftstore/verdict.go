@@ -142,17 +142,34 @@ func (h *home) saveIfSuspect() error {
 		return nil
 	}
 
-	s, err := h.acquire()
+	h.saving.Lock()
+	defer h.saving.Unlock()
+
+	current, err := h.stateVersion()
 	if err != nil {
 		return err
+	}
+	if current == h.lastSaved && h.hasSaved(h.lastSavedAs) {
+		return nil
+	}
+	return h.saveAs(h.unusedIndex(current.applied), func(string) error { return nil })
+}
+
+// stateVersion identifies the contents of a state. An index alone does not, because another history repeats it.
+type stateVersion struct {
+	name    string
+	applied uint64
+}
+
+func (h *home) stateVersion() (stateVersion, error) {
+	s, err := h.acquire()
+	if err != nil {
+		return stateVersion{}, err
 	}
 	defer s.release()
 
 	applied, err := s.applied()
-	if err != nil {
-		return err
-	}
-	return h.saveState(h.unusedIndex(applied))
+	return stateVersion{name: s.name, applied: applied}, err
 }
 
 // saveState copies the current state to a directory named after index, unless that exists. The copy outlasts later
@@ -169,6 +186,11 @@ func (h *home) saveState(index uint64) error {
 
 // saveAs copies the current state, calls complete to finish the copy, and then names it after index. The caller holds h.saving.
 func (h *home) saveAs(index uint64, complete func(dir string) error) error {
+	version, err := h.stateVersion() // read first, so that the copy is at least this new
+	if err != nil {
+		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.savedPath(index), err)
+	}
+
 	tmp := h.path("mismatch.tmp")
 	if err := h.checkpoint(tmp); err != nil {
 		return fmt.Errorf("raftstore: save this node's data in %s: %w", h.savedPath(index), err)
@@ -180,7 +202,12 @@ func (h *home) saveAs(index uint64, complete func(dir string) error) error {
 	if err := h.fs.Rename(tmp, h.savedPath(index)); err != nil {
 		return fmt.Errorf("raftstore: save this node's data: %w", err)
 	}
-	return h.sync()
+	if err := h.sync(); err != nil {
+		return err
+	}
+
+	h.lastSaved, h.lastSavedAs = version, index
+	return nil
 }
 
 // checkpoint creates a storage directory with the current state and no log, from which peers.json can start a node.

@@ -55,3 +55,25 @@ func TestSuspectStateIsSavedAtTheIndexOfAFork(t *testing.T) {
 		})
 	}
 }
+
+// A second copy would have the highest index, but lack the fork's log.
+func TestUnchangedSuspectStateIsNotSavedAgain(t *testing.T) {
+	h, f := newTestFSM(t)
+	h.verdict.Store(&Verdict{SuspectSince: 5})
+	f.Apply(&raft.Log{Index: 5, Data: encodeEntry(put("fork", "1"))})
+	if err := h.saveFork(raft.NewInmemStore(), 5); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := h.saveIfSuspect(); err != nil || h.hasSaved(6) {
+		t.Errorf("the state was saved twice: %v", err)
+	}
+
+	if err := h.fs.RemoveAll(h.savedPath(5)); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.saveIfSuspect(); err != nil {
+		t.Fatal(err)
+	}
+	wantSavedKey(t, h, 5, "fork")
+}
