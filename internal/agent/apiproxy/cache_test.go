@@ -157,6 +157,7 @@ func TestRevocationEvictsWhatTheServerRevokes(t *testing.T) {
 		{"", "sys/leases/revoke-prefix/db/creds/a", "", 204, ""},
 		{"", "sys/leases/revoke-prefix/", "", 404, ""},
 		{"", "sys/leases/revoke-prefix/auth/approle", "", 204, "lease0 token0"},
+		{"", "sys/leases/revoke-prefix/auth/approle", "", 503, ""},
 		{"team/sub", "sys/leases/revoke-prefix/auth/approle/login/", "", 204, "lease2 token2"},
 
 		// These paths start with a mount.
@@ -268,5 +269,18 @@ func TestChunkedRevocation(t *testing.T) {
 	r.ContentLength = -1
 	if got := evictedBy(r, http.StatusNoContent); got != "lease0 token0" {
 		t.Errorf("evicted %q", got)
+	}
+}
+
+func TestPrefixRevocationEvictsLeaseUnwrappedInAnotherNamespace(t *testing.T) {
+	c := newCache(nil, nil, nil, nil, hclog.NewNullLogger())
+	_, e := newEntry(cachedResponse{Path: "sys/wrapping/unwrap"}, &api.Secret{LeaseID: "db/creds/app/1"})
+	c.add(e)
+
+	r := httptest.NewRequest(http.MethodPut, "/v1/sys/leases/revoke-prefix/db", nil)
+	r.Header.Set("X-Vault-Namespace", "team")
+	c.evictRevoked(r, nil, http.StatusNoContent)
+	if len(c.entries) != 0 {
+		t.Error("the revoked lease is still cached")
 	}
 }

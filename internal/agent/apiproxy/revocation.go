@@ -77,7 +77,12 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 	case route == "auth/token/revoke", route == "auth/token/revoke-orphan":
 		revoked = clearRequest{Type: "token", Value: params.Token}.matches
 	case byPrefix:
-		revoked = func(e *entry) bool { return e.hasLeaseUnder(inPath) }
+		revoked = func(e *entry) bool {
+			if e.issuedToken != "" && status >= 300 { // evictIfInvalid notices if the token is revoked later
+				return false
+			}
+			return e.hasLeaseUnder(inPath)
+		}
 	case strings.HasPrefix(route, "sys/leases/revoke"), strings.HasPrefix(route, "sys/revoke"):
 		id := strings.Trim(cmp.Or(params.Lease, strings.TrimSpace(inPath)), "/")
 		revoked = func(e *entry) bool { return id != "" && e.leaseID == id }
@@ -91,7 +96,8 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 		if !revoked(e) {
 			return false
 		}
-		if byPrefix { // it does not reach child namespaces
+		isUnwrapped := strings.HasSuffix(e.Path, "sys/wrapping/unwrap") // so its namespace is unknown
+		if byPrefix && !isUnwrapped {                                   // a prefix does not reach child namespaces
 			return e.fullNamespace() == namespace
 		}
 		return prefix == "" || strings.HasPrefix(e.fullNamespace(), namespace)
