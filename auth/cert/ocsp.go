@@ -194,7 +194,16 @@ func (r *role) issuerFor(chain, peer []*x509.Certificate) (issuer *x509.Certific
 		}
 	}
 
-	return findIssuer(leaf, peer[1:]), false
+	if ca := findIssuer(leaf, peer[1:]); ca != nil {
+		return ca, false
+	}
+
+	for _, ca := range r.signers { // the responder decides whether this name is the issuer's
+		if leaf.CheckSignatureFrom(ca) == nil {
+			return ca, false
+		}
+	}
+	return nil, false
 }
 
 func isSelfSigned(c *x509.Certificate) bool {
