@@ -23,7 +23,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -110,9 +109,7 @@ func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runtime.LockOSThread() // whose end is the parent's death to the kernel: another goroutine may not end it
-	defer runtime.UnlockOSThread()
-	if err := cmd.Start(); err != nil {
+	if err := startWithoutNetlink(cmd); err != nil {
 		t.Fatal(err)
 	}
 	steps := report(t, bufio.NewScanner(out))
