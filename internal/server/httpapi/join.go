@@ -24,9 +24,8 @@ type joinRequest struct {
 	NonVoter            bool   `json:"non_voter"`
 }
 
-// serveJoin makes this node, which belongs to no cluster yet, join one. What it proves
-// to the cluster stands for a token; who can reach a node without a cluster could
-// initialize it as well.
+// serveJoin joins this uninitialized node to a cluster. It needs no token: the cluster verifies the node,
+// and anyone who can reach the node could also initialize it.
 func (h *Handler) serveJoin(w http.ResponseWriter, r *http.Request) {
 	if !isWrite(r.Method) {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")

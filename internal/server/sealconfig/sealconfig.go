@@ -132,7 +132,9 @@ func (seals *Stanzas) ApplyEnvironment(restores bool, getenv func(string) string
 				continue
 			}
 			// Of two seals of one type, a variable without a name overrides only the enabled one.
-			if value := getenv(p.env); value != "" && !s.hasTwin(*seals) && (s.Params[p.name] == "" || !p.shared && !s.Disabled) {
+			mayOverride := !p.shared && !s.Disabled
+			maySet := s.Params[p.name] == "" || mayOverride
+			if value := getenv(p.env); value != "" && maySet && !s.hasTwin(*seals) {
 				s.Params[p.name] = value
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 )
 
-// What the CLI's variables say of this very server does not move the seal to it; the seal's own variables go first.
+// The CLI's variables must not point the seal at this server. The seal's own variables take precedence.
 func TestSealEnvironment(t *testing.T) {
 	env := map[string]string{"VAULT_ADDR": "https://127.0.0.1:8200", "VAULT_TOKEN": "hvs.env", "VAULT_TRANSIT_SEAL_KEY_NAME": "env-key", "VAULT_TRANSIT_SEAL_MOUNT_PATH": "env"}
 	getenv := func(name string) string { return env[name] }
