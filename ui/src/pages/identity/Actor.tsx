@@ -1,0 +1,10 @@
+import { useQuery } from '@tanstack/react-query'
+import { mounts } from '../../api/queries'
+import { actorName, type Login } from './actorName'
+import { EntityName } from './EntityName'
+
+/** The name of whoever is behind a token, an audit record or a KV version. It shows nothing if nothing is known. */
+export function Actor({ entityId, ...login }: Login & { entityId?: string }) {
+  const { data } = useQuery({ ...mounts, refetchOnMount: false, refetchOnWindowFocus: false })
+  return <EntityName id={entityId}>{actorName(login, data?.auth)}</EntityName>
+}
