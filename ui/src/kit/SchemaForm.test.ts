@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
 import type { Schema } from '../api/schema'
-import { differing, initial, replacement, secondsOf, toBody } from './fields'
+import { secondsOf } from './durations'
+import { differing, initial, replacement, toBody } from './fields'
 
 const schema: Schema = { properties: { ttl: { type: 'string', format: 'duration' }, uses: { type: 'integer' }, names: { type: 'array' } } }
 
 test('a form begins with durations as they are typed', () => {
   const begin = (ttl: unknown) => initial(schema, { ttl }).ttl
-  expect([3600, 5400, 86400, 90, 0, -1, '768h', undefined].map(begin)).toEqual(['1h', '1h30m', '24h', '1m30s', '0', '-1', '768h', ''])
+  expect([3600, 5400, 86400, 90, 0, -1, '768h', undefined].map(begin)).toEqual(['1h', '1h30m', '1d', '1m30s', '0', '-1', '768h', ''])
   expect(initial(schema, { uses: 3600 }).uses).toBe('3600')
 })
 

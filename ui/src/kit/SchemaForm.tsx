@@ -6,7 +6,7 @@ import { isPem, isPrivateKey, isSecret, type Values } from './fields'
 import { SecretArea } from './SecretArea'
 import { words } from './text'
 
-export { current, duration, initial, isSecret, toBody, type Values } from './fields'
+export { current, initial, isSecret, toBody, type Values } from './fields'
 export { words } from './text'
 
 const PolicyField = lazy(() => import('./PolicyField'))
@@ -61,7 +61,7 @@ function Input({ property: p, tall, ...props }: InputProps & { property: Propert
     )
   if (p.type === 'array') return <TextArea {...common} rows={2} hint={`${hint} One per line.`} code />
   if (p.type === 'object') return <TextArea {...common} rows={3} hint={`${hint} As JSON.`} code />
-  if (p.format === 'duration') return <TextField {...props} hint={`${hint} Such as ${p.example ?? '30m or 24h'}.`} code />
+  if (p.format === 'duration') return <TextField {...props} hint={`${hint} Such as ${p.example ?? '30m, 12h or 90d'}.`} code />
   return <TextField {...common} />
 }
 

@@ -10,6 +10,7 @@ import { Note, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, Fields, type Values, words } from './SchemaForm'
 import { vaultCommand } from './shell'
+import { timeField } from './timeField'
 import { useEdits } from './useEdits'
 
 /** Shows `children` to those who may do `what` at `path`; to others what they lack to do it (`to`: "create a root"), and `below` that. */
@@ -114,7 +115,7 @@ export function Settings({
   const found = { data, error, refetch } // read at once: a query tells of what was looked at, and what is below may look only later
   const facts = (had: Record<string, unknown>) => (
     <div className="card pad">
-      <Facts of={Object.entries(had).map(([n, v]) => [words(n), shown(n, v)])} />
+      <Facts of={Object.entries(had).map(([n, v]) => [words(n), timeField(n, v) ?? shown(n, v)])} />
     </div>
   )
   const maybe = (

@@ -1,7 +1,18 @@
 import { expect, test } from 'vitest'
-import { ending } from './When'
+import { ending, exactTime, withTimes } from './When'
 
 const day = 864e5
+
+test('a time is local, and a day stays in UTC', () => {
+  expect(exactTime(new Date(2027, 0, 2, 0, 5, 9).getTime())).toBe('Jan 2, 2027, 00:05:09')
+  expect(['2027-01-02', '', '0001-01-01T00:00:00Z'].map(exactTime)).toEqual(['Jan 2, 2027 (UTC)', '—', '—'])
+})
+
+test('times in a message are formatted, and names are not', () => {
+  const at = '2027-01-02T03:04:05Z'
+  expect(withTimes(`2027-01-02: expired at ${at}.`)).toBe(`Jan 2, 2027 (UTC): expired at ${exactTime(at)}.`)
+  for (const message of ['policy 2027-01-02 is unused', 'stored at 2027-01-02.snap', 'on 2027-13-45']) expect(withTimes(message)).toBe(message)
+})
 
 test('how far an end is', () => {
   expect(ending(0, 3650 * day, 30_000)).toEqual({ text: 'expires in 3,649 days', kind: undefined })

@@ -2,39 +2,71 @@ import { now } from '../api/clock'
 import { Badge } from '.'
 
 const units: [Intl.RelativeTimeFormatUnit, number][] = [
-  ['year', 31536e6],
-  ['month', 2592e6],
   ['day', 864e5],
   ['hour', 36e5],
   ['minute', 6e4],
   ['second', 1e3],
 ]
-const days = units.filter(([, s]) => s <= 864e5)
 const relative = new Intl.RelativeTimeFormat('en', { numeric: 'auto' })
-const exact = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeStyle: 'medium' })
+const localDate = new Intl.DateTimeFormat('en', { dateStyle: 'medium' })
+const utcDate = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeZone: 'UTC' })
+const clock = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' })
 
-/** A moment, as long ago or ahead; the exact time on demand. Takes what Date.parse does. */
+const timestamp = /\d{4}-\d\d-\d\d(?:T\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))?/.source
+const wholeTimestamp = new RegExp(`^${timestamp}$`)
+/** A date inside a path, a file name or quotes is part of that name. */
+const timestampInSentence = new RegExp(`(?<=^|\\b(?:at|on|since|until|before|after) )(${timestamp})(?=[.,:;)]*(?: |$))`, 'g')
+
+const isDay = (at: string | number) => /^\d{4}-\d\d-\d\d$/.test(String(at))
+export const isTimestamp = (text: string) => wholeTimestamp.test(text) && !isDay(text)
+
+/** Milliseconds since 1970. Returns undefined for an invalid time, and for Go's zero time. */
+function parseTime(at: string | number) {
+  const time = new Date(at).getTime()
+  return time >= 0 ? time : undefined
+}
+
+/** The local time of day, such as 16:05:09. */
+export const timeOfDay = (time: number) => clock.format(time)
+
+function dateAndTime(at: string | number) {
+  const time = parseTime(at)
+  if (time === undefined) return ['—']
+  return isDay(at) ? [utcDate.format(time), ' (UTC)'] : [localDate.format(time), `, ${timeOfDay(time)}`]
+}
+
+/** The text of `When`, for labels and titles. */
+export const exactTime = (at: string | number) => dateAndTime(at).join('')
+
+function distance(milliseconds: number) {
+  const [unit, size] = units.find(([, size]) => Math.abs(milliseconds) >= size) ?? ['second', 1000]
+  return relative.format(Math.trunc(milliseconds / size), unit)
+}
+
+/**
+ * A time in the browser's zone, such as "Jan 2, 2027, 16:05:09". It is exact without a hover, and stays true while a page is open.
+ * `at` is milliseconds since 1970, an RFC 3339 time, or a day in UTC.
+ */
 export function When({ at }: { at: string | number }) {
-  const time = typeof at === 'number' ? at : Date.parse(at)
-  if (!Number.isFinite(time)) return <>—</>
-  const by = time - now()
-  const [unit, size] = units.find(([, s]) => Math.abs(by) >= s) ?? ['second', 1000]
+  const time = parseTime(at)
+  if (time === undefined) return <>—</>
+
+  const [date, rest] = dateAndTime(at)
+  const utc = isDay(at) ? String(at) : new Date(time).toISOString()
   return (
-    <time dateTime={new Date(time).toISOString()} title={exact.format(time)}>
-      {relative.format(Math.trunc(by / size), unit)}
+    <time dateTime={utc} title={isDay(at) ? undefined : `${distance(time - now())} (${utc})`}>
+      <span className="nowrap">{date}</span>
+      <span className="time-of-day">{rest}</span>
     </time>
   )
 }
 
-export const exactTime = (at: string) => exact.format(Date.parse(at))
-
-/** A moment as it stands in a calendar. */
-export const Moment = ({ at }: { at: string }) => <time dateTime={at}>{exactTime(at)}</time>
+/** A message from the server, with its times in the format of `When`. */
+export const withTimes = (message: string) => message.replace(timestampInSentence, (at) => (parseTime(at) === undefined ? at : exactTime(at)))
 
 /** How far the end of what is good from `begin` until `end` is, in days: `at` and they are milliseconds since 1970. It warns when a tenth of that time or less is left. */
 export function ending(begin: number, end: number, at: number): { text: string; kind?: 'warn' | 'bad' } {
-  const [unit, size] = days.find(([, s]) => Math.abs(end - at) >= s) ?? ['second', 1000]
-  const how = relative.format(Math.trunc((end - at) / size), unit)
+  const how = distance(end - at)
   if (end <= at) return { text: `expired ${how}`, kind: 'bad' }
   return { text: `expires ${how}`, kind: end - at <= (end - begin) / 10 ? 'warn' : undefined }
 }

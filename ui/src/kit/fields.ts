@@ -1,6 +1,7 @@
 import type { Formed } from '../api/answers'
 import { parse } from '../api/json'
 import type { Schema } from '../api/schema'
+import { duration } from './durations'
 import { words } from './text'
 import { FieldError } from './wrong'
 
@@ -9,26 +10,6 @@ import { FieldError } from './wrong'
 /** What is typed, by field: text as the field takes it, lists a line each, objects as JSON, and "true" or "false". */
 export type Values = Record<string, string>
 
-/** Seconds as one types them: 5400 is 1h30m. */
-export function duration(seconds: number): string {
-  if (seconds <= 0 || !Number.isInteger(seconds)) return String(seconds)
-  const parts: [number, string][] = [
-    [Math.floor(seconds / 3600), 'h'],
-    [Math.floor(seconds / 60) % 60, 'm'],
-    [seconds % 60, 's'],
-  ]
-  return parts
-    .filter(([n]) => n > 0)
-    .map(([n, unit]) => n + unit)
-    .join('')
-}
-const units: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86400 }
-/** The seconds of a duration as one types it; undefined: it is none. */
-export function secondsOf(text: string): number | undefined {
-  const typed = text.trim()
-  if (!/^(\d+|(\d+(\.\d+)?[smhd])+)$/.test(typed)) return undefined
-  return [...typed.matchAll(/([\d.]+)([smhd]?)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * (units[unit || 's'] ?? 1), 0)
-}
 const shown = (v: unknown) =>
   v === undefined || v === null ? '' : Array.isArray(v) ? v.join('\n') : typeof v === 'object' ? JSON.stringify(v, null, 2) : String(v)
 
@@ -49,7 +30,8 @@ export function initial(schema: Schema, have: Record<string, unknown>): Values {
   return Object.fromEntries(
     Object.entries(schema.properties).map(([name, p]) => {
       const value = have[name] ?? p.default
-      return [name, p.format === 'duration' && typeof value === 'number' ? duration(value) : shown(value)]
+      if (p.format !== 'duration') return [name, shown(value)]
+      return [name, duration(typeof value === 'number' ? value : shown(value))]
     }),
   )
 }

@@ -211,25 +211,7 @@ export function Snippet({ title, text, plain }: { title: string; text: string; p
   )
 }
 
-/** Seconds, as people say them: 90 is 1 min 30 s. */
-export function seconds(n: number) {
-  if (n <= 0) return '0 s'
-  const parts = (
-    [
-      ['d', 86400],
-      ['h', 3600],
-      ['min', 60],
-      ['s', 1],
-    ] as const
-  ).reduce<{ left: number; out: string[] }>(
-    ({ left, out }, [unit, size]) => {
-      const count = Math.floor(left / size)
-      return { left: left - count * size, out: count > 0 ? [...out, `${count} ${unit}`] : out }
-    },
-    { left: Math.round(n), out: [] },
-  )
-  return parts.out.slice(0, 2).join(' ')
-}
+export { seconds } from './durations'
 
 const sizes = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 /** Bytes, as people say them. */

@@ -144,7 +144,7 @@ export async function tokens() {
   const row = page.getByRole('row').filter({ hasText: accessor })
   await row.or(page.getByRole('button', { name: 'Show more' })).first().waitFor()
   await page.getByLabel('Filter by name or accessor').fill(accessor)
-  await row.getByText(/^in (59 minutes|1 hour)$/).waitFor()
+  await row.getByTitle(/^in (59 minutes|1 hour) /).waitFor()
   check(/\btoken\s+app\s+default\s/.test(await row.innerText()), `the token in the list: ${await row.innerText()}`)
   await both(page, 'tokens')
   await row.getByRole('button').click()

@@ -18,7 +18,7 @@ export const selection = inWorld(async () => {
   for (const name of ['adyen', 'old-1', 'old-2', 'old-3', 'paypal', 'eu/iban']) await api('POST', data + name, { data: { key: name } })
   await api('POST', data + 'stripe', { data: { key: 'second' } }, ada)
   const page = await enter(keys.root, folder)
-  await row(page, 'stripe').filter({ hasText: /v2.*(now|ago).*ada \(userpass\)/s }).waitFor()
+  await row(page, 'stripe').filter({ hasText: /v2.*\d{4}, \d\d:\d\d:\d\d.*ada \(userpass\)/s }).waitFor()
   equal((await api('GET', 'secret/metadata/teams/payments/adyen')).data.last_read, undefined, 'the last read of a listed secret')
 
   await select(page, 'adyen', 'paypal')

@@ -19,7 +19,7 @@ export const roles = inWorld(async () => {
   const { certificate } = (await api('GET', 'pki/cert/ca')).data
   const page = await enter(keys.root, '/')
   for (const [type, list, body, expected] of [
-    ['kubernetes', 'role', { bound_service_account_names: ['web', 'jobs'], bound_service_account_namespaces: ['prod'], token_policies, token_ttl: '1h' }, 'service accounts web jobs namespaces prod 1 h'],
+    ['kubernetes', 'role', { bound_service_account_names: ['web', 'jobs'], bound_service_account_namespaces: ['prod'], token_policies, token_ttl: '1h' }, 'service accounts web jobs namespaces prod 1 hour'],
     ['jwt', 'role', jwt, 'audiences ci claims repo=<b>web</b> default'],
     ['approle', 'role', { token_policies, secret_id_bound_cidrs: ['10.0.0.0/8'] }, 'a secret ID login from 10.0.0.0/8 default'],
     ['cert', 'certs', { token_policies, certificate, allowed_common_names: ['web'] }, 'common names web default'],
@@ -37,7 +37,7 @@ export const roles = inWorld(async () => {
     }
   }
   await go(page, '/secrets/database%2F/list/')
-  await eventually(async () => (await rows(page)).sort(), ['reader shop 1 h', 'shop postgresql-database-plugin reader'], 'the lists of an engine')
+  await eventually(async () => (await rows(page)).sort(), ['reader shop 1 hour', 'shop postgresql-database-plugin reader'], 'the lists of an engine')
   await wideAndNarrow(page, 'engine-lists')
 
   // A user who could not be read must not look like one without policies.

@@ -7,6 +7,7 @@ import { Badge } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { firstLimit, Omissions, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { withTimes } from '../../kit/When'
 import { HolderName } from './HolderName'
 
 export const useMayReview = () => useMay('sys/access/review', 'read', 'sudo')
@@ -36,6 +37,6 @@ export function Review() {
 
 const describeFinding = ({ code, message }: Finding) => (
   <p>
-    <Badge kind={code === 'unused_policy' ? undefined : 'warn'}>{code.replaceAll('_', ' ')}</Badge> {message}
+    <Badge kind={code === 'unused_policy' ? undefined : 'warn'}>{code.replaceAll('_', ' ')}</Badge> {withTimes(message)}
   </p>
 )

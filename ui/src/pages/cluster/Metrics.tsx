@@ -4,7 +4,8 @@ import { read } from '../../api/client'
 import type { MetricsReport, MetricsTotal } from '../../api/generated'
 import { type Mounts, mounts } from '../../api/queries'
 import { Loading, Note, Problem, Table } from '../../kit'
-import { Card } from '../../kit/parts'
+import { Card, seconds } from '../../kit/parts'
+import { When } from '../../kit/When'
 
 const ms = (n: number | undefined) => (n === undefined ? '—' : n < 10 ? n.toFixed(1) : Math.round(n).toLocaleString('en'))
 
@@ -76,14 +77,15 @@ export function Metrics({ mayHistory }: { mayHistory: boolean }) {
           empty={<p className="card-body muted">None in this period.</p>}
           columns={[
             { head: 'Auth method', cell: (c) => <code>{c.Labels?.mount_point}</code> },
-            { head: 'TTL', cell: (c) => (c.Labels?.creation_ttl === '+Inf' ? 'longer' : `up to ${c.Labels?.creation_ttl}`) },
+            { head: 'TTL', cell: (c) => (c.Labels?.creation_ttl === '+Inf' ? 'longer' : `up to ${seconds(c.Labels?.creation_ttl ?? '')}`) },
             { head: 'Tokens', cell: (c) => c.Count.toLocaleString('en') },
           ]}
         />
       </Card>
       <p className="small muted">
-        Metrics of this node at {data.Timestamp}.{gauge('token.count') === undefined && ' Only the active node counts leases and tokens.'} For Prometheus:{' '}
-        <code>/v1/sys/metrics?format=prometheus</code>.
+        Metrics of this node at <When at={data.Timestamp.replace(' +0000 UTC', 'Z').replace(' ', 'T')} />.
+        {gauge('token.count') === undefined && ' Only the active node counts leases and tokens.'} For Prometheus: <code>/v1/sys/metrics?format=prometheus</code>
+        .
       </p>
     </div>
   )

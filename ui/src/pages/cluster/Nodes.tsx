@@ -4,7 +4,7 @@ import { write } from '../../api/client'
 import { haStatus, useMay } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
 import { Badge, Button, Confirm, Dialog, Loading, Note, Table, toast } from '../../kit'
-import { ActForm, Loaded, Snippet } from '../../kit/parts'
+import { ActForm, Loaded, Snippet, seconds } from '../../kit/parts'
 import { SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
 import { settings } from '../auth/methods'
@@ -142,7 +142,8 @@ export function Nodes() {
 /** "12.695415ms" as 13 ms. */
 function contact(text: string) {
   const ms = /^([\d.]+)ms$/.exec(text)
-  return ms ? `${Math.round(Number(ms[1]))} ms ago` : /µs$|^0s$/.test(text) ? 'just now' : `${text.replace(/(\.\d)\d*s$/, '$1s')} ago`
+  if (ms) return `${Math.round(Number(ms[1]))} ms ago`
+  return /[µn]s$|^0s$/.test(text) ? 'just now' : `${seconds(text.replace(/\.\d+s$/, 's'), 2)} ago`
 }
 
 function Join({ leader, onClose }: { leader: string; onClose: () => void }) {

@@ -3,7 +3,7 @@ import { useState } from 'react'
 import { read, write } from '../../api/client'
 import { sealStatus, useMay } from '../../api/queries'
 import { Button, Confirm, Loading, toast } from '../../kit'
-import { Card, Facts } from '../../kit/parts'
+import { Card, Facts, seconds } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { GenerateRoot, Rekey } from './Ceremonies'
 import { SealTable, SealWarnings } from './SealHealth'
@@ -104,7 +104,7 @@ function EncryptionKey() {
               'Automatic rotation',
               config &&
                 (config.enabled
-                  ? `before ${config.max_operations.toLocaleString('en')} encryptions${config.interval ? `, and every ${String(config.interval).replace(/h0m0s$/, 'h')}` : ''}`
+                  ? `before ${config.max_operations.toLocaleString('en')} encryptions${config.interval ? `, and every ${seconds(String(config.interval))}` : ''}`
                   : 'off'),
             ],
           ]}

@@ -110,7 +110,7 @@ export function StaticCredentials({ mount, path, read }: { mount: string; path: 
                   ['DN', c.dn && <Copyable text={c.dn} what="DN" />],
                   ['Password', c.password ? <Hidden key={c.password} text={c.password} what="password" /> : 'Unknown until the first rotation.'],
                   ['Last rotated', c.password && c.last_vault_rotation && <When at={c.last_vault_rotation} />],
-                  ['Next rotation', c.ttl > 0 ? `in ${seconds(c.ttl)}` : 'now'],
+                  ['Next rotation', c.ttl > 0 ? `in ${seconds(c.ttl, 2)}` : 'now'],
                 ]}
               />
             </div>

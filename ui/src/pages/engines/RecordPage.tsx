@@ -8,7 +8,7 @@ import { useMay } from '../../api/queries'
 import type { Fields } from '../../api/records'
 import { Button, Confirm, capital, Empty, Note, PageHead, toast } from '../../kit'
 import { mayDiscard } from '../../kit/leaving'
-import { seconds, type TabOf, Tabs, Trail } from '../../kit/parts'
+import { type TabOf, Tabs, Trail } from '../../kit/parts'
 import { type FormLayout, Settings } from '../../kit/Settings'
 import { type Collection, engineKey, engineTrail, linksOf, record } from './records'
 
@@ -81,7 +81,7 @@ function readOnlyValue(field: string, value: unknown) {
   if (Array.isArray(value)) return value.join(', ')
   if (typeof value === 'object') return Object.keys(value).length > 0 && <code className="break">{JSON.stringify(value)}</code>
   if (/_(statements|url|rules|selector)$/.test(field)) return <code className="break">{String(value)}</code>
-  return /(^|_)(ttl|period|window|duration)$/.test(field) && typeof value === 'number' ? seconds(value) : String(value)
+  return String(value)
 }
 
 function DeleteButton({ mount, of, name }: { mount: string; of: Collection; name: string }) {

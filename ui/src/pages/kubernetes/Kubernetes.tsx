@@ -91,7 +91,7 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes
+      The active node took over on <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes
       operator sends a new report within five minutes.
     </Note>
   )

@@ -32,7 +32,7 @@ export function CreateRoot({ mount }: { mount: string }) {
             hints={caHints}
             first={{ common_name: types.string, issuer_name: types.string, ttl: types.duration, key_type: types.keyType }}
             required={['common_name']}
-            propose={(typed) => ({ ttl: typed.not_after ? '' : '87600h', issuer_name: propose(typed.common_name ?? '') })}
+            propose={(typed) => ({ ttl: typed.not_after ? '' : '3650d', issuer_name: propose(typed.common_name ?? '') })}
             send={send}
           />
         </div>

@@ -8,7 +8,7 @@ import { Button, Confirm, Select, toast } from '../../kit'
 import type { Question } from '../../kit/guard'
 import { Card, Facts, Loaded } from '../../kit/parts'
 import type { Values } from '../../kit/SchemaForm'
-import { Moment } from '../../kit/When'
+import { When } from '../../kit/When'
 import { useCommands } from '../engines/commands'
 import { engineKey } from '../engines/records'
 import { ConfigCard } from './ConfigCard'
@@ -82,7 +82,7 @@ function CurrentCrl({ mount, issuer }: { mount: string; issuer: Issuer }) {
                 ['Signed by', issuer.label],
                 ['Revoked certificates', crl.revoked.toLocaleString('en')],
                 ['CRL number', crl.number],
-                ['Issued', crl.issued && <Moment at={crl.issued} />],
+                ['Issued', crl.issued && <When at={crl.issued} />],
                 ['Valid until', crl.issued && crl.expires && <ValidUntil from={crl.issued} until={crl.expires} />],
                 ['Public URL', <Copyable text={`${base}/issuer/${issuer.issuer_name || issuer.id}/crl/der`} what="URL" />],
               ]}

@@ -1,5 +1,6 @@
+import { now } from '../../api/clock'
 import { Badge, type Column, Table } from '../../kit'
-import { Moment, When } from '../../kit/When'
+import { ending, When } from '../../kit/When'
 import type { Expiring } from './expiry'
 import { PageLink } from './parts'
 
@@ -15,8 +16,8 @@ const name: Column<Expiring> = {
   ),
 }
 const expiry: Column<Expiring>[] = [
-  { head: 'Expires', cell: (row) => <When at={row.expires} /> },
-  { head: 'Date', cell: (row) => <Moment at={row.expires} /> },
+  { head: 'Valid', cell: (row) => ending(0, Date.parse(row.expires), now()).text },
+  { head: 'Until', cell: (row) => <When at={row.expires} /> },
 ]
 
 export function ExpiringTable({ rows }: { rows: Expiring[] }) {

@@ -3,7 +3,7 @@ import type { PkiCertificateInfo } from '../../api/generated'
 import { Button, CopyButton, Note } from '../../kit'
 import { ShownOnce } from '../../kit/leaving'
 import { Card, Facts } from '../../kit/parts'
-import { Moment } from '../../kit/When'
+import { When } from '../../kit/When'
 import { joinPem, PageLink, Pem, savePem } from './parts'
 import { certificateName } from './x509'
 
@@ -27,7 +27,7 @@ export function Issued({ mount, certificate }: { mount: string; certificate: Pki
         <Facts
           of={[
             ['Serial number', link],
-            ['Expires', <Moment at={new Date(certificate.expiration * 1000).toISOString()} />],
+            ['Expires', <When at={certificate.expiration * 1000} />],
             ['Private key', key && <PrivateKey pem={key} />],
           ]}
         />

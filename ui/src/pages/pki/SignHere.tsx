@@ -36,7 +36,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
   const importing = useImport(mount)
   const propose = useProposeName(mount)
   const [chosen, choose] = useState<string>()
-  const [ttl, setTtl] = useState('43800h')
+  const [ttl, setTtl] = useState('1825d')
   const [typedName, setName] = useState<string>()
   const name = typedName ?? propose(csrName(csr))
   const signer = signers?.find((s) => s.value === chosen) ?? signers?.[0]
@@ -58,7 +58,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
           value={ttl}
           onChange={setTtl}
           code
-          hint="Such as 43800h for five years. It is sent as not_after, so the engine’s max TTL does not apply. The intermediate cannot outlive its issuer."
+          hint="Such as 1825d for five years. It is sent as not_after, so the engine’s max TTL does not apply. The intermediate cannot outlive its issuer."
         />
         {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
       </ActForm>

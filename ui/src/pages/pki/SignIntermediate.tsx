@@ -53,7 +53,7 @@ export function SignIntermediate({ mount, issuer, path }: { mount: string; issue
           hints={intermediateHints}
           first={{ csr: types.string, ttl: types.duration, max_path_length: types.integer, permitted_dns_domains: types.list, use_csr_values: types.boolean }}
           required={['csr']}
-          propose={(typed) => ({ ttl: typed.not_after ? '' : '43800h', use_csr_values: 'true', max_path_length: '0' })}
+          propose={(typed) => ({ ttl: typed.not_after ? '' : '1825d', use_csr_values: 'true', max_path_length: '0' })}
           send={send}
         />
       </div>

@@ -63,7 +63,7 @@ function RunTidy({ mount }: { mount: string }) {
         action="Tidy…"
         hints={tidyHints}
         first={{ tidy_cert_store: types.boolean, tidy_revoked_certs: types.boolean, safety_buffer: types.duration }}
-        propose={() => ({ tidy_cert_store: 'true', tidy_revoked_certs: 'true', safety_buffer: '72h', issuer_safety_buffer: '365d' })}
+        propose={() => ({ tidy_cert_store: 'true', tidy_revoked_certs: 'true', safety_buffer: '3d', issuer_safety_buffer: '365d' })}
         send={send}
       />
     </Card>

@@ -61,7 +61,7 @@ export const tidyHints: Hints = {
   tidy_cert_store: { title: 'Delete expired certificates', description: 'Removes expired certificates from the list of certificates.' },
   tidy_revoked_certs: { title: 'Delete expired revocations', description: 'Removes expired certificates from the CRL.' },
   tidy_expired_issuers: { title: 'Delete expired issuers', description: 'The default issuer and all keys are kept.' },
-  safety_buffer: { title: 'Keep certificates for', description: 'How long to keep a certificate after it expires.', example: '72h' },
+  safety_buffer: { title: 'Keep certificates for', description: 'How long to keep a certificate after it expires.', example: '3d' },
   issuer_safety_buffer: { title: 'Keep issuers for', description: 'How long to keep an issuer after it expires.', example: '365d' },
   pause_duration: { title: 'Pause between batches', description: 'A pause reduces the load on the server.', example: '5s' },
 }

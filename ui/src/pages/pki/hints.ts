@@ -55,7 +55,7 @@ export const caHints: Hints = {
   common_name: { description: 'The name of the CA, as clients show it.', example: 'Example Root CA' },
   issuer_name: 'A short name that identifies this issuer in lists, roles and API paths.',
   key_name: 'A short name that you can use in API paths to refer to the key.',
-  ttl: { description: 'Lifetime of the CA certificate. It is sent as not_after, so the engine’s max TTL does not apply.', example: '87600h for ten years' },
+  ttl: { description: 'Lifetime of the CA certificate. It is sent as not_after, so the engine’s max TTL does not apply.', example: '3650d for ten years' },
   not_before_duration: {
     title: 'Backdate by',
     description: 'Backdates the certificate to allow for clock skew. The default is 30 seconds.',
@@ -78,6 +78,6 @@ export const intermediateHints: Hints = {
   ttl: {
     description:
       'Lifetime of the intermediate CA. It is sent as not_after, so the engine’s max TTL does not apply. The intermediate cannot outlive the CA that signs it.',
-    example: '43800h for five years',
+    example: '1825d for five years',
   },
 }

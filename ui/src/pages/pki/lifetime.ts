@@ -1,7 +1,7 @@
 import type { Formed } from '../../api/answers'
 import { now } from '../../api/clock'
 import { isForbidden } from '../../api/errors'
-import { secondsOf } from '../../kit/fields'
+import { secondsOf } from '../../kit/durations'
 
 /** About 285 years. The server explains why it refuses much longer TTLs. */
 const maxSeconds = 9e9

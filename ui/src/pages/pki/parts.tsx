@@ -2,7 +2,7 @@ import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { Button, CopyButton, Icon, save } from '../../kit'
 import { Trail } from '../../kit/parts'
-import { Expires, Moment } from '../../kit/When'
+import { Expires, When } from '../../kit/When'
 import { overviewLink, pageLink } from '../engines/records'
 import './pki.css'
 
@@ -65,13 +65,13 @@ export function Pem({ title, text, file }: { title: string; text: string; file: 
 export const certificateFacts = (c: { subject?: string; serial_number?: string; not_before?: string; not_after?: string }): [string, ReactNode][] => [
   ['Subject', c.subject],
   ['Serial number', c.serial_number && <code className="break">{c.serial_number}</code>],
-  ['Valid from', c.not_before && <Moment at={c.not_before} />],
+  ['Valid from', c.not_before && <When at={c.not_before} />],
   ['Valid until', c.not_before && c.not_after && <ValidUntil from={c.not_before} until={c.not_after} />],
 ]
 
 export const ValidUntil = ({ from, until }: { from: string; until: string }) => (
   <span className="row">
-    <Moment at={until} />
+    <When at={until} />
     <Expires from={from} until={until} />
   </span>
 )

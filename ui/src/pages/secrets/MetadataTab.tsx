@@ -4,6 +4,7 @@ import { writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { reread } from '../../api/records'
 import { Badge, Button, CheckField, Empty, TextField, toast } from '../../kit'
+import { duration, seconds } from '../../kit/durations'
 import { differing } from '../../kit/fields'
 import { ActForm } from '../../kit/parts'
 import { When } from '../../kit/When'
@@ -67,7 +68,7 @@ function MetadataDetails({ kv, path, meta }: { kv: Kv; path: string; meta: Metad
           <dt>Check-and-set</dt>
           <dd>{meta.cas_required ? <Badge kind="good">required</Badge> : 'Engine default'}</dd>
           <dt>Deleted after</dt>
-          <dd>{meta.delete_version_after === '0s' ? 'Engine default' : meta.delete_version_after}</dd>
+          <dd>{meta.delete_version_after === '0s' ? 'Engine default' : seconds(meta.delete_version_after)}</dd>
         </dl>
       </section>
     </div>
@@ -78,7 +79,7 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
   const client = useQueryClient()
   const [rows, setRows] = useState<Row[]>(() => [...Object.entries(meta.custom_metadata ?? {}).map(([k, v]) => newRow(k, v)), newRow()])
   const [max, setMax] = useState(String(meta.max_versions))
-  const [after, setAfter] = useState(meta.delete_version_after)
+  const [after, setAfter] = useState(duration(meta.delete_version_after))
   const [cas, setCas] = useState(meta.cas_required)
   const change = (id: number, part: Partial<Row>) => setRows((all) => all.map((r) => (r.id === id ? { ...r, ...part } : r)))
   const fields = {
@@ -142,7 +143,7 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
         <TextField
           label="Delete versions after"
           field="delete_version_after"
-          hint="For example 720h. Enter 0s to use the engine’s setting."
+          hint="For example 30d. Enter 0s to use the engine’s setting."
           value={after}
           onChange={setAfter}
           code

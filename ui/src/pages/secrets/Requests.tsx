@@ -1,6 +1,7 @@
 import { checkName, type Fields } from '../../api/records'
 import type { Guard } from '../../kit/guard'
 import { mayDiscard } from '../../kit/leaving'
+import { timeField } from '../../kit/timeField'
 import { useEdits } from '../../kit/useEdits'
 import { sendDelete, sendReplace, sendWrite } from './sendRequest'
 import './requests.css'
@@ -136,7 +137,7 @@ function Value({ name, value, once }: { name: string; value: unknown; once: bool
   if (/^(key|private_key|url)$/.test(name)) return <Hidden once={once} text={text} what={words(name)} />
   return (
     <span className="row">
-      <code className="break">{text}</code>
+      {timeField(name, value) ?? <code className="break">{text}</code>}
       {typeof value === 'string' && <CopyButton text={text} what={words(name)} />}
     </span>
   )

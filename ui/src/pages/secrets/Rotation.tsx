@@ -4,8 +4,10 @@ import { writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { reread } from '../../api/records'
 import { Button, TextField, toast } from '../../kit'
+import { duration, seconds } from '../../kit/durations'
 import { differing } from '../../kit/fields'
 import { ActForm, Card, Facts } from '../../kit/parts'
+import { When, withTimes } from '../../kit/When'
 import { FieldError } from '../../kit/wrong'
 import { at, type Kv, type Metadata } from './kv'
 
@@ -15,19 +17,22 @@ interface Props {
   meta: Metadata
 }
 
+const withoutMidnight = (time: string) => time.replace('T00:00:00Z', '')
+
 /** The settings as people type them: 90d for 2160h0m0s, and a date for midnight in UTC. */
 function rotationSettings({ rotate_after = '', expires_at = '' }: Metadata) {
-  const hours = Number(/^(\d+)h0m0s$/.exec(rotate_after)?.[1])
-  return { rotate_after: hours % 24 === 0 ? `${hours / 24}d` : rotate_after, expires_at: expires_at.replace('T00:00:00Z', '') }
+  return { rotate_after: duration(rotate_after), expires_at: withoutMidnight(expires_at) }
 }
 
 /** When a secret was last read, and when it is due. */
 export function Rotation({ kv, path, meta }: Props) {
   const mayEdit = useMay(at.metadata(kv, path), 'update')
   const [editing, setEditing] = useState(false)
-  const describe = (name: 'rotate_after' | 'expires_at') => {
+  const describe = (name: 'rotate_after' | 'expires_at', format: (value: string) => string) => {
+    if (meta[name]) return format(meta[name])
+
     const fallback = meta.custom_metadata?.[name]
-    return rotationSettings(meta)[name] || (fallback ? `${fallback} (from custom metadata)` : 'Not set')
+    return fallback ? `${format(fallback)} (from custom metadata)` : 'Not set'
   }
   return (
     <Card
@@ -46,9 +51,9 @@ export function Rotation({ kv, path, meta }: Props) {
       ) : (
         <Facts
           of={[
-            ['Last read', meta.last_read ? `${meta.last_read} (UTC)` : 'No read recorded'],
-            ['Rotate after', describe('rotate_after')],
-            ['Expires at', describe('expires_at')],
+            ['Last read', meta.last_read ? <When at={meta.last_read} /> : 'No read recorded'],
+            ['Rotate after', describe('rotate_after', seconds)],
+            ['Expires at', describe('expires_at', (time) => withTimes(withoutMidnight(time)))],
           ]}
         />
       )}

@@ -3,19 +3,20 @@ import type { WrapInfo } from '../../api/client'
 import { useNamespace } from '../../api/queries'
 import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
 import { mayDiscard, ShownOnce } from '../../kit/leaving'
+import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
 import { type Kv, wrapSecret } from './kv'
 
 /** Hands a secret to someone by a link that works once. */
 export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; version: number; onClose: () => void }) {
-  const [seconds, setSeconds] = useState('1800')
+  const [ttl, setTtl] = useState('1800')
   const [wrapped, setWrapped] = useState<WrapInfo>()
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
   const go = async () => {
     setBusy(true)
     try {
-      setWrapped(await wrapSecret(kv, path, version, Number(seconds)))
+      setWrapped(await wrapSecret(kv, path, version, Number(ttl)))
     } catch (e) {
       setProblem(e)
     }
@@ -34,8 +35,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
           </p>
           <Select
             label="Valid for"
-            value={seconds}
-            onChange={setSeconds}
+            value={ttl}
+            onChange={setTtl}
             options={[
               { value: '300', label: '5 minutes' },
               { value: '1800', label: '30 minutes' },
@@ -54,8 +55,7 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       ) : (
         <>
           <Note kind="good">
-            The link works once, and expires in {Math.round(wrapped.ttl / 60)} minutes. Send it over a trusted channel. The recipient must be able to reach this
-            server.
+            The link works once, and expires in {seconds(wrapped.ttl)}. Send it over a trusted channel. The recipient must be able to reach this server.
           </Note>
           <div className="snippet whole">
             <pre tabIndex={0} role="group" aria-label="Link">

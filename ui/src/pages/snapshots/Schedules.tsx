@@ -114,7 +114,7 @@ function One({ name, plan, status }: Schedule) {
           ['Runs', `every ${seconds(plan.interval)}${plan.on_change > 0 ? `, and ${seconds(plan.on_change)} after a change` : ''}`],
           ['Keeps', retention(plan)],
           ['Last good snapshot', status && (isSet(status.last_snapshot_end) ? <When at={status.last_snapshot_start} /> : 'none yet')],
-          ['Behind by', status && (status.behind_seconds > 0 ? seconds(status.behind_seconds) : 'nothing')],
+          ['Behind by', status && (status.behind_seconds > 0 ? seconds(Math.ceil(status.behind_seconds), 2) : 'nothing')],
           ['Next snapshot due', status && isSet(status.next_snapshot_start) && <When at={status.next_snapshot_start} />],
         ]}
       />

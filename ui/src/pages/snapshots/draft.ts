@@ -1,4 +1,5 @@
-import { differing, duration, secondsOf } from '../../kit/fields'
+import { duration, secondsOf } from '../../kit/durations'
+import { differing } from '../../kit/fields'
 import { FieldError } from '../../kit/wrong'
 import type { Plan } from './plans'
 import { defaultsOf, type Location, locationParameters, providerOf } from './providers'

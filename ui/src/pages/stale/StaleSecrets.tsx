@@ -5,6 +5,7 @@ import { Badge } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { withTimes } from '../../kit/When'
 import { describeCounts, mostUrgentFirst, reasonLabel, type StaleFilter, type StaleSecret, staleSecrets } from './stale'
 
 /** Secrets that are due or unused. */
@@ -18,7 +19,7 @@ export function StaleSecrets({ filter }: { filter: StaleFilter }) {
           <>
             <p className="muted">{describeCounts(data.counts) || `None found (${data.checked.toLocaleString('en')} checked).`}</p>
             <ReportRows label="Stale secrets" rows={mostUrgentFirst(data.secrets)} name={secretLink} details={describeFinding} />
-            <Warnings of={warnings} />
+            <Warnings of={warnings?.map(withTimes) ?? null} />
             {data.truncated && (
               <>
                 <p>
@@ -43,6 +44,7 @@ const secretLink = ({ mount, name, path }: StaleSecret) => (
 
 const describeFinding = ({ reason, date, message }: StaleSecret) => (
   <p>
-    <Badge kind={reason.endsWith('expired') ? 'bad' : 'warn'}>{reasonLabel(reason)}</Badge> {message.includes(date) ? message : `${date}: ${message}`}
+    <Badge kind={reason.endsWith('expired') ? 'bad' : 'warn'}>{reasonLabel(reason)}</Badge>{' '}
+    {withTimes(message.includes(date) ? message : `${date}: ${message}`)}
   </p>
 )

@@ -1,7 +1,7 @@
 import type { SysSealStatus } from '../../api/generated'
 import { Note } from '../../kit'
 import { Facts, Snippet } from '../../kit/parts'
-import { Moment } from '../../kit/When'
+import { When } from '../../kit/When'
 
 const headlines: Record<string, string> = {
   waiting: 'This node is waiting to restore from a bucket.',
@@ -26,7 +26,7 @@ export function Restoring({ status: { restore, warnings } }: { status: SysSealSt
       {snapshot && (
         <Facts
           of={[
-            ['Taken', <Moment at={snapshot.created} />],
+            ['Taken', <When at={snapshot.created} />],
             ['Cluster', snapshot.cluster_name],
             ['Source', snapshot.source],
           ]}

@@ -6,7 +6,7 @@ import type { DoctorCheck, DoctorReport } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Badge, counted, Loading } from '../../kit'
 import { Snippet } from '../../kit/parts'
-import { Moment } from '../../kit/When'
+import { When, withTimes } from '../../kit/When'
 
 const interval = 30_000
 
@@ -54,13 +54,13 @@ export function Verdict() {
           <h2>Health</h2>
           {report && checks.length > 0 && (
             <span className="small muted">
-              Checked <Moment at={report.checked_at} />
+              Checked <When at={report.checked_at} />
             </span>
           )}
         </div>
         {rated ? (
           <p className="verdict-line" role="status">
-            <Status of={report.status} /> <strong>{report.summary}</strong>
+            <Status of={report.status} /> <strong>{withTimes(report.summary)}</strong>
           </p>
         ) : report ? (
           <p>{report.summary}</p>
@@ -95,7 +95,7 @@ function CheckList({ label, checks }: { label: string; checks: DoctorCheck[] }) 
           <Status of={check.status} />
           <div>
             {check.question}
-            <p className="small muted">{check.summary}</p>
+            <p className="small muted">{withTimes(check.summary ?? '')}</p>
           </div>
         </li>
       ))}
@@ -129,7 +129,7 @@ function Findings({ check }: { check: DoctorCheck }) {
           <summary className="verdict-line">
             <Status of={severity} />
             <span>
-              {message} <span className="link nowrap">Show the fix</span>
+              {withTimes(message)} <span className="link nowrap">Show the fix</span>
             </span>
           </summary>
           <Snippet plain title="Fix" text={fix} />

@@ -1,3 +1,4 @@
+import { When } from '../../../kit/When'
 import './health.css'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -8,7 +9,7 @@ import { Note, Segments } from '../../../kit'
 import { Loaded } from '../../../kit/parts'
 import { useLinkedTab } from '../../../kit/useLinkedTab'
 import { PanelCard } from './PanelCard'
-import { formatTime, incompleteNodes, panels, tail, times } from './panels'
+import { incompleteNodes, panels, tail, times } from './panels'
 import { Figures, MissingNodes, NodeStates } from './Summary'
 
 const hour = { value: '1h', label: '1 hour', seconds: 3600 }
@@ -66,8 +67,8 @@ function Dashboard({ history }: { history: HistoryReport }) {
         ))}
       </div>
       <p className="small muted">
-        Data up to {formatTime(drawn.times.at(-1) ?? report.start)} (local time). The history is lost if all nodes stop at once. Health checks and streams are
-        not counted.
+        Data up to <When at={(drawn.times.at(-1) ?? report.start) * 1000} /> (local time). The history is lost if all nodes stop at once. Health checks and
+        streams are not counted.
       </p>
     </>
   )

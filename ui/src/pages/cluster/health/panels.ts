@@ -1,4 +1,5 @@
 import type { HistoryNodeReport, HistoryReport } from '../../../api/generated'
+import { timeOfDay } from '../../../kit/When'
 
 /** One value for each interval. Null is a gap. */
 export type Values = (number | null)[]
@@ -35,8 +36,7 @@ export const latest = (values: Values) => values.at(-1) ?? null
 export const formatCount = (n: number) => n.toLocaleString('en')
 export const formatDecimal = (n: number) => n.toLocaleString('en', { maximumFractionDigits: n < 1 ? 3 : n < 100 ? 1 : 0 })
 export const formatValue = (value: number | null | undefined, format: Panel['format']) => (value === null || value === undefined ? '—' : format(value))
-export const formatTime = (unix: number, seconds = true) =>
-  new Date(unix * 1000).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', second: seconds ? '2-digit' : undefined })
+export const formatTime = (unix: number) => timeOfDay(unix * 1000)
 
 /** The end of each interval, in Unix seconds. */
 export const times = (report: HistoryReport) => report.requests.map((_, i) => report.start + i * report.interval)

@@ -58,7 +58,7 @@ export function plotOptions(current: () => Panel, onCursor: (index: number | nul
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'health' }, points: { size: 7, fill: lineColor, stroke: lineColor } },
     scales: { y: { range: (_, __, highest) => [0, highest ? (uPlot.rangeNum(0, highest, 0.1, true)[1] ?? highest) : 1] } },
     axes: [
-      { ...axis, size: 26, space: 64, incrs: [60, 120, 300, 600, 900, 1800], values: (_, ticks) => ticks.map((t) => formatTime(t, false)) },
+      { ...axis, size: 26, space: 64, incrs: [60, 120, 300, 600, 900, 1800], values: (_, ticks) => ticks.map((t) => formatTime(t).replace(/:00$/, '')) },
       { ...axis, size: 46, space: 30, ...(whole && { incrs: wholeSteps }), values: (_, ticks) => ticks.map((t) => compact.format(t)) },
     ],
     series: [{}, ...lines.map(series)],
