@@ -1,15 +1,18 @@
+import { now } from '../api/clock'
 import type { Identity } from '../api/session'
 import { Badge, Button, CopyButton, Dialog } from '../kit'
-import { Facts } from '../kit/parts'
+import { Facts, seconds } from '../kit/parts'
 import { When } from '../kit/When'
+import { useOwnName } from './useOwnName'
 
-/** Who the reader is to the server, and for how long. It shows what was learned at the sign-in, and asks nothing. */
+/** Who the reader is to the server, and for how long. */
 export default function Mine({ who, onClose }: { who: Identity; onClose: () => void }) {
+  const name = useOwnName()
   return (
     <Dialog title="Your session" onClose={onClose}>
       <Facts
         of={[
-          ['Name', <span className="break">{who.name}</span>],
+          ['Name', <span className="break">{name}</span>],
           ['Sign-in path', <code className="break">{who.path}</code>],
           ['Namespace', who.home || 'root'],
           [
@@ -26,7 +29,7 @@ export default function Mine({ who, onClose }: { who: Identity; onClose: () => v
               'never'
             ) : (
               <>
-                <When at={who.expires} />
+                <When at={who.expires} /> <span className="muted">({seconds(Math.floor((who.expires - now()) / 1000), 2)} left)</span>
                 {who.renewable && ', renewed while you are active'}
               </>
             ),

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link, Outlet, useNavigate, useRouterState } from '@tanstack/react-router'
 import { lazy, Suspense, useEffect, useRef, useState } from 'react'
 import { leave } from '../api/auth'
-import { sealStatus, useNamespace, useSession } from '../api/queries'
+import { sealStatus, useSession } from '../api/queries'
 import { Button, Icon, Mark, Menu } from '../kit'
 import { mayLeave } from '../kit/leaving'
 import { NamespacePicker } from './NamespacePicker'
@@ -13,6 +13,7 @@ import { Shortcuts } from './Shortcuts'
 import { Search } from './search/Search'
 import { TrialBanner } from './TrialBanner'
 import { setTheme, useTheme } from './theme'
+import { useOwnName } from './useOwnName'
 import './shell.css'
 
 const Mine = lazy(() => import('./Mine'))
@@ -125,7 +126,7 @@ function Account() {
   const state = useSession()
   const [shown, show] = useState(false)
   const navigate = useNavigate()
-  useNamespace()
+  const name = useOwnName()
   if (state.kind === 'out') return null
   const { who } = state
   return (
@@ -140,7 +141,7 @@ function Account() {
         ]}
       >
         <Icon name="user" />
-        <span className="account-name user-name">{who.name}</span>
+        <span className="account-name user-name">{name}</span>
       </Menu>
       {shown && state.kind === 'in' && (
         <Suspense>

@@ -21,6 +21,7 @@ import * as links from './links.mjs'
 import * as lists from './lists.mjs'
 import * as methods from './methods.mjs'
 import * as newcomer from './newcomer.mjs'
+import * as names from './names.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as operate from './operate.mjs'
 import * as ordinary from './ordinary.mjs'
@@ -249,6 +250,8 @@ const parts = {
     ['walk: as root', walk.asRoot],
     ['walk: with few rights', walk.withFewRights],
     ['walk: in a namespace', walk.inNamespace],
+    ['names: one person has one name', names.onePerson],
+    ['names: durations and times', names.durationsAndTimes],
   ],
 }
 

@@ -76,7 +76,7 @@ export const anyPath = withFixture(async () => {
   await status(page, 'list on reports/metadata/team/').waitFor()
   await page.getByLabel('Path', { exact: true }).fill('reports/team/db')
   await page.getByLabel('Check for').selectOption('role')
-  await page.getByLabel('Role', { exact: true }).fill('auth/ci/apps/role/shop')
+  await page.getByLabel('Person or role', { exact: true }).fill('auth/ci/apps/role/shop')
   await button(page, 'Check').click()
   await status(page, 'Allowed read reports/data/team/db').waitFor()
   await page.getByLabel('Check for').selectOption('accessor')
@@ -186,8 +186,8 @@ export const dueDates = withFixture(async () => {
   await api('GET', 'sys/kv/stale') // stores the active node's pending reads at once
   await until('the read is recorded', async () => (await metadata('db')).last_read)
   await button(page, 'Save').click()
-  await page.getByText(`${(await metadata('db')).last_read} (UTC)`).waitFor()
-  await page.getByText('90d', { exact: true }).waitFor()
+  await page.locator(`time[datetime="${(await metadata('db')).last_read}"]`, { hasText: '(UTC)' }).waitFor()
+  await page.getByText('90 days', { exact: true }).waitFor()
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
   if (shots) await inspect(page, 'report-metadata')
 

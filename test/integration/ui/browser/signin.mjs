@@ -56,7 +56,7 @@ export async function kubernetes() {
   await page.getByLabel('Service account token').fill(setting.kubernetes.jwt + '\n')
   await go(page)
   await signedIn(page)
-  check((await user(page)).includes('pods-app-default'), `signed in as ${await user(page)}`)
+  check((await user(page)).includes('app/default (pods)'), `signed in as ${await user(page)}`)
 }
 
 /** A directory's people: the method is set up in its forms, and one of them signs in with the policies of their group. */
@@ -99,7 +99,7 @@ export async function ldap() {
   await page.getByLabel('Password', { exact: true }).fill(password.ada)
   await go(page)
   await signedIn(page)
-  check((await user(page)).includes('directory-ada'), `signed in as ${await user(page)}`)
+  check((await user(page)).includes('ada (directory)'), `signed in as ${await user(page)}`)
   await page.getByRole('link', { name: 'secret/' }).waitFor() // which the group's policy shows
 }
 
@@ -232,7 +232,7 @@ export async function wrongClock() {
   await page.getByRole('link', { name: 'secret/' }).waitFor()
   await page.getByRole('button', { name: /token/ }).click()
   await page.getByRole('menuitem', { name: 'Session details…' }).click()
-  await page.getByText(/in (29|30) minutes/).waitFor()
+  await page.getByText(/^\((29|30) minutes.* left\)$/).waitFor()
 }
 
 export async function renewal(note) {

@@ -1,6 +1,6 @@
-// Visits every page by following links and tabs. No page may show a raw error, have an accessibility fault, or be wider than a phone.
+// Visits every page by following links and tabs. No page may show a raw error or value, have an accessibility fault, or be wider than a phone.
 import { readFileSync } from 'node:fs'
-import { noRawError, settled, trackRequests } from './faults.mjs'
+import { noRawError, noRawValue, settled, trackRequests } from './faults.mjs'
 import { api, both, check, enter, equal, keys, sampled, setting } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
@@ -41,6 +41,7 @@ async function checkAppearance(page, name) {
 /** Checks the page, and returns its links. */
 async function inspect(page, who, name) {
   await noRawError(page)
+  await noRawValue(page)
   if (!sampled || who !== 'namespace') await checkAppearance(page, name) // a namespace has the same pages as the root
   return page.locator('main a, nav[aria-label="Main"] a').evaluateAll((all) => all.map((a) => a.getAttribute('href')).filter((href) => href.startsWith('/ui/')))
 }

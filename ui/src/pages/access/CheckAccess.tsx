@@ -23,7 +23,7 @@ function useTargets() {
   const all: { value: Target; label: string; allowed: boolean }[] = [
     { value: 'everyone', label: 'Everyone', allowed: mayList },
     { value: 'self', label: 'My token', allowed: true },
-    { value: 'role', label: 'A role or user', allowed: mayExplain },
+    { value: 'role', label: 'A person or role', allowed: mayExplain },
     { value: 'accessor', label: 'Another token', allowed: mayExplain },
   ]
   return all.filter((target) => target.allowed)
@@ -61,8 +61,8 @@ export function CheckAccess() {
           <Select label="Check for" value={target} options={targets} onChange={(value) => edit({ target: value as Target, name: '' })} />
           {needsName && (
             <TextField
-              label={target === 'role' ? 'Role' : 'Token accessor'}
-              hint={target === 'role' && 'The role’s name, or a path such as auth/kubernetes/role/app.'}
+              label={target === 'role' ? 'Person or role' : 'Token accessor'}
+              hint={target === 'role' && 'A username, a role’s name, or a path such as auth/kubernetes/role/app.'}
               value={input.name}
               onChange={(name) => edit({ name })}
               code

@@ -1,42 +1,76 @@
 import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { Holder } from '../../api/generated'
-import { type Mounts, mounts, useNamespace } from '../../api/queries'
+import { type Mounts, mounts, useMay, useNamespace } from '../../api/queries'
 import { Badge } from '../../kit'
 import { policyLink, RecordLink } from '../../kit/RecordLink'
 import { kinds } from '../auth/methods'
+import { actorName } from '../identity/actorName'
 import { EntityName } from '../identity/EntityName'
-import { isGenerated } from '../identity/labels'
+import { named } from '../identity/identity'
+import { isGenerated, labelOf } from '../identity/labels'
+import { kindOf, userMount } from './holders'
 
-/** A policy, role, group, entity or token, with a link to its page and who is behind it. */
+/** A policy, person, role, group, entity or token, with a link to its page and who is behind it. */
 export function HolderName({ holder }: { holder: Holder }) {
   const { data } = useQuery({ ...mounts, refetchOnMount: false })
-  const local = useNamespace() === (holder.namespace ?? '').replace(/\/$/, '')
-  const entity = (name: string, id?: string) =>
-    local && isGenerated(name) ? (
-      <EntityName id={id} name={name}>
-        {name}
-      </EntityName>
-    ) : (
-      name
-    )
   return (
     <div className="break">
-      <Badge>{holder.kind}</Badge>{' '}
+      <Badge>{kindOf(holder)}</Badge>{' '}
       <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, data?.auth ?? {})}>
-        {holder.kind === 'entity'
-          ? entity(holder.name, holder.path.split('/').at(-1))
-          : holder.kind === 'token' && holder.name === 'token'
-            ? '(no name)'
-            : holder.name}
+        <Name holder={holder} />
       </RecordLink>
-      {holder.entity && <div className="small muted">entity {entity(holder.entity)}</div>}
+      {holder.entity && !isNamedAfterEntity(holder) && (
+        <div className="small muted">
+          belongs to <Entity holder={holder} name={holder.entity} />
+        </div>
+      )}
       {details(holder).map((line) => (
         <div key={line} className="small muted">
           {line}
         </div>
       ))}
     </div>
+  )
+}
+
+const useIsLocal = (holder: Holder) => useNamespace() === (holder.namespace ?? '').replace(/\/$/, '')
+const isLoginToken = ({ kind, path }: Holder) => kind === 'token' && !path.startsWith('auth/token/')
+const isNamedAfterEntity = (holder: Holder) => isLoginToken(holder) || !!userMount(holder)
+
+function Name({ holder }: { holder: Holder }) {
+  const { kind, name, path, entity } = holder
+  const mount = userMount(holder)
+
+  if (mount) return <Person holder={holder} mount={mount} />
+  if (kind === 'entity') return <Entity holder={holder} name={name} id={path.split('/').at(-1)} />
+  if (isLoginToken(holder)) return <Entity holder={holder} name={entity} fallback={actorName({ displayName: name, path })} />
+  return kind === 'token' && name === 'token' ? '(no name)' : name
+}
+
+/** A report names no entity for an LDAP user, so this finds it by its alias. */
+function Person({ holder, mount }: { holder: Holder; mount: string }) {
+  const needsLookup = useIsLocal(holder) && !holder.entity
+  const mayList = useMay(needsLookup ? 'identity/entity/id' : '', 'list')
+  const { data } = useQuery({ ...named('entity'), enabled: mayList, staleTime: 60_000, refetchOnWindowFocus: false })
+
+  const entities = mayList ? data : undefined
+  const found = entities?.find(({ aliases }) =>
+    aliases?.some((alias) => alias.mount_path === `auth/${mount}/` && alias.name.toLowerCase() === holder.name.toLowerCase()),
+  )
+  return found ? labelOf(found) : <Entity holder={holder} name={holder.entity} fallback={`${holder.name} (${mount})`} />
+}
+
+/** The label of the entity with this stored name. One in another namespace is not read, because the name could match a different entity here. */
+function Entity({ holder, name, id, fallback = name }: { holder: Holder; name?: string; id?: string; fallback?: string }) {
+  const isLocal = useIsLocal(holder)
+  if (name && !isGenerated(name)) return name
+  if (!isLocal) return fallback
+
+  return (
+    <EntityName id={id} name={name}>
+      {fallback}
+    </EntityName>
   )
 }
 

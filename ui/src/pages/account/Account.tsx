@@ -1,5 +1,6 @@
 import { useSession } from '../../api/queries'
 import { PageHead } from '../../kit'
+import { useOwnName } from '../../shell/useOwnName'
 import { Authenticators } from './Authenticators'
 import { Passkeys } from './Passkeys'
 import { Password } from './Password'
@@ -8,8 +9,9 @@ import './account.css'
 /** The user's own password and second factors. They belong to the token's namespace, whichever one the page is in. */
 export default function Account() {
   const state = useSession()
+  const name = useOwnName()
   if (state.kind === 'out') return null
-  const { name, home, path, accessor } = state.who
+  const { home, path, accessor } = state.who
   return (
     <div>
       <PageHead title="Your account" about={`Signed in as ${name}${home && ` in the namespace ${home}`}.`} />

@@ -4,6 +4,7 @@ import { isForbidden } from '../../api/errors'
 import { find, ifFree } from '../../api/records'
 import type { Guard } from '../../kit/guard'
 import { FieldError } from '../../kit/wrong'
+import { kindOf } from '../access/holders'
 import { type Application, roleFields, rolePath, type Source } from './application'
 import { policy } from './manifests'
 
@@ -17,7 +18,7 @@ export async function checkName(source: Source, app: Application) {
   if (!freePolicy && (await find(policyPath))?.policy !== policy(source)) throw taken(`The policy ${app.role} already exists.`)
   const preview = await dryRunPolicy(app.role, policy(source)).catch((e) => (isForbidden(e) ? undefined : Promise.reject(e)))
   const holder = preview?.data.effects.find(({ kind }) => kind !== 'policy')
-  if (holder) throw taken(`A policy of this name is already assigned to the ${holder.kind} “${holder.name}”, which would get this secret too.`)
+  if (holder) throw taken(`A policy of this name is already assigned to the ${kindOf(holder)} “${holder.name}”, which would get this secret too.`)
   return { freeRole, freePolicy, holdersChecked: preview?.data.incomplete === false }
 }
 

@@ -2,6 +2,8 @@
 export interface Login {
   displayName?: string
   metadata?: Record<string, string> | null
+  /** The API path at which the token was created. */
+  path?: string
 }
 
 /** Auth methods by path, such as "userpass/". A viewer may know only some of them. */
@@ -14,13 +16,13 @@ const userMethods = ['userpass', 'ldap', 'github', 'oidc', 'jwt']
 const flatten = (mount: string) => mount.replaceAll('/', '-')
 
 /** Names a login as labelOf names its entity: "userpass-ada" becomes "ada (userpass)". If in doubt, it returns the display name. */
-export function actorName({ displayName = '', metadata }: Login, methods: Methods = {}): string {
+export function actorName({ displayName = '', metadata, path = '' }: Login, methods: Methods = {}): string {
   // The creator of such a token chose its metadata and the rest of its name.
   if (/^token(-|$)/.test(displayName)) return displayName
 
-  const mounts = Object.keys(methods)
-    .map((path) => path.slice(0, -1))
-    .filter((mount) => `${displayName}-`.startsWith(`${flatten(mount)}-`))
+  const loginMount = /^auth\/(.+?)\/(login(\/|$)|oidc\/callback$)/.exec(path)?.[1]
+  const candidates = loginMount ? [loginMount] : Object.keys(methods).map((mount) => mount.slice(0, -1))
+  const mounts = candidates.filter((mount) => `${displayName}-`.startsWith(`${flatten(mount)}-`))
   const label = (name: string, prefix: string) => `${name} (${mounts.find((mount) => flatten(mount) === prefix) ?? prefix})`
   const labelBySuffix = (name: string, suffix: string) => (displayName.endsWith(suffix) ? label(name, displayName.slice(0, -suffix.length)) : displayName)
 
@@ -33,7 +35,9 @@ export function actorName({ displayName = '', metadata }: Login, methods: Method
   if (account && !isUserMethod) return labelBySuffix(`${namespace}/${account}`, `-${namespace}-${account}`)
   // With a role, the username is a JWT claim, which need not be the login name.
   if (username && !role) return labelBySuffix(username, `-${username}`)
-  if (mount && isUserMethod) return label(displayName.slice(mount.length + 1), mount)
+
+  const isMountCertain = isUserMethod || !!loginMount
+  if (mount && isMountCertain && displayName.length > mount.length) return label(displayName.slice(mount.length + 1), mount)
 
   // With a second hyphen, it is unclear where the mount ends.
   const [prefix = '', name, ...rest] = displayName.split('-')

@@ -5,6 +5,7 @@ import { session } from '../../api/session'
 import { Button, Loading, Note } from '../../kit'
 import { Front } from '../../shell/Front'
 import { Gate, restore } from '../../shell/Gate'
+import { useOwnName } from '../../shell/useOwnName'
 import { asked, authorize, leave, type Outcome } from './authorize'
 import '../../shell/shell.css'
 
@@ -29,6 +30,8 @@ const Card = ({ children }: { children: ReactNode }) => (
     <div className="front-card stack">{children}</div>
   </Front>
 )
+
+const OwnName = () => <b>{useOwnName()}</b>
 
 /** The application wants an answer at once, whether someone is signed in or not. */
 function Silent() {
@@ -72,7 +75,7 @@ function Continue({ known }: { known: boolean }) {
     <Card>
       <h1>Continue to the application?</h1>
       <p className="break">
-        <b>{URL.parse(request.query.get('redirect_uri') ?? '')?.host || 'The application'}</b> will learn that you are <b>{state.who.name}</b>.
+        <b>{URL.parse(request.query.get('redirect_uri') ?? '')?.host || 'The application'}</b> will learn that you are <OwnName />.
       </p>
       <Button look="primary" wide onPress={() => setAgreed(true)}>
         Continue

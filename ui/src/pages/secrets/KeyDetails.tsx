@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { allows, capabilities } from '../../api/queries'
 import { Badge } from '../../kit'
 import { When } from '../../kit/When'
-import { EntityName } from '../identity/EntityName'
+import { Actor } from '../identity/Actor'
 import { at, isDeleted, type Kv, metadata } from './kv'
 
 /**
@@ -27,7 +27,7 @@ export function KeyDetails({ kv, path, paused }: { kv: Kv; path: string; paused:
           </span>
           <span>
             <span className="visually-hidden">{current.created_by && 'by '}</span>
-            <EntityName id={current.created_by?.entity_id}>{current.created_by?.actor}</EntityName>
+            <Actor entityId={current.created_by?.entity_id} displayName={current.created_by?.actor} />
           </span>
         </>
       )}

@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest'
+import { userMount } from './holders'
+
+test.each([
+  ['auth/eu/staff/users/', 'ada', 'eu/staff'],
+  ['auth/github/map/users/', 'ada', 'github'],
+  ['auth/github/map/users/', 'default', undefined],
+  ['auth/ldap/groups/', 'users/ada', undefined],
+  ['auth/users/role/', 'ada', undefined],
+])('%s%s is a user of %s', (prefix, name, mount) => {
+  expect(userMount({ kind: 'role', name, path: prefix + name })).toBe(mount)
+})
