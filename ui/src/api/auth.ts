@@ -32,6 +32,7 @@ async function identify(token: string, namespace: string): Promise<Identity> {
     accessor: data.accessor,
     entity: data.entity_id,
     name: data.display_name || 'token',
+    metadata: data.meta,
     path: data.path,
     home: data.namespace_path.replace(/\/$/, ''),
     renewable: data.renewable ?? false,

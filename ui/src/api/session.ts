@@ -10,6 +10,7 @@ export interface Identity {
   /** Empty for a token that belongs to no entity. */
   entity: string
   name: string
+  metadata?: Record<string, string> | null
   policies: string[]
   path: string
   /** The namespace that the token is of, without slashes around it; '' is the root. It may enter those below. */

@@ -6,7 +6,7 @@ import { mounts, useSession } from '../../api/queries'
 import { Badge, Button, Empty, Note, Problem, Select, Table, TextField } from '../../kit'
 import { ActForm, bytes, Card, Loaded } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
-import { exactTime, Moment, When } from '../../kit/When'
+import { exactTime, When } from '../../kit/When'
 import { badPathHint, isBadPath } from '../secrets/kv'
 import { auto } from '../snapshots/plans'
 import { History } from './History'
@@ -171,8 +171,7 @@ function SnapshotTable({ name, all, loadButton }: { name: string; all: StoredSna
         id={(s) => s.url}
         empty={<Empty icon="camera" title="This schedule has no snapshot yet" />}
         columns={[
-          { head: 'Taken', cell: (s) => <Moment at={s.created} /> },
-          { head: 'Age', cell: (s) => <When at={s.created} /> },
+          { head: 'Taken', cell: (s) => <When at={s.created} /> },
           { head: 'Size', cell: (s) => bytes(s.size) },
           {
             head: 'Written by',

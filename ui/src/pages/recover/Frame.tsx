@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react'
 import { remove } from '../../api/client'
 import { Button, Confirm, Empty, Icon, Loading, Note, PageHead, toast } from '../../kit'
 import { Loaded, Trail } from '../../kit/parts'
-import { Moment, When } from '../../kit/When'
+import { When } from '../../kit/When'
 import { inRoot, type LoadedSnapshot, loadedSnapshot, loadPath, useMayInRoot, useMaySeeSnapshot } from './snapshot'
 import { type Source, useSource } from './sources'
 
@@ -33,10 +33,9 @@ export function Banner({ snapshot }: { snapshot: LoadedSnapshot }) {
       <Icon name="camera" />
       <p className="grow">
         <b>
-          Snapshot of <Moment at={snapshot.taken_at ?? ''} />
-        </b>{' '}
-        (<When at={snapshot.taken_at ?? ''} />
-        ). This is not live data.
+          Snapshot of <When at={snapshot.taken_at ?? ''} />
+        </b>
+        . This is not live data.
       </p>
       <Unload id={snapshot.snapshot_id} />
     </section>

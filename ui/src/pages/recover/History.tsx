@@ -4,7 +4,7 @@ import { type ReactNode, useState } from 'react'
 import { allows, capabilities } from '../../api/queries'
 import { Badge, Button, Confirm, counted, Dialog, Note, Problem, Table } from '../../kit'
 import { bytes } from '../../kit/parts'
-import { exactTime, Moment } from '../../kit/When'
+import { exactTime, When } from '../../kit/When'
 import { at, type Data, same, secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
 import { describeChange, type Period, type StoredSnapshot } from './periods'
@@ -134,10 +134,10 @@ function Periods({ target: { kv, path }, periods, loadButton }: Props & { period
 function Span({ oldest, newest, count }: Period) {
   return (
     <div>
-      <Moment at={oldest.created} />
+      <When at={oldest.created} />
       {count > 1 && (
         <div className="muted small">
-          Same in {count} snapshots, until <Moment at={newest.created} />
+          Same in {count} snapshots, until <When at={newest.created} />
         </div>
       )}
       {!newest.own && (

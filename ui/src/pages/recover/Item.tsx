@@ -9,7 +9,7 @@ import { Button, Check, Empty, Note, PageHead, Problem, Select, warn } from '../
 import { useGuard } from '../../kit/guard'
 import { Card, Loaded, Snippet } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
-import { Moment } from '../../kit/When'
+import { When } from '../../kit/When'
 import { Diff } from '../secrets/Diff'
 import { at, type Data, type Secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
@@ -159,7 +159,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
   const { source, data, version, live, result, takenAt, warnings } = props
   const [reveal, setReveal] = useState(source.kind !== 'secret')
   const inPlace = source.v2 && !!live && (result.version ?? 0) <= live.version
-  const time = <Moment at={takenAt} />
+  const time = <When at={takenAt} />
   return (
     <div className="stack-s">
       {!live ? (

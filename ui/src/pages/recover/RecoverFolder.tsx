@@ -5,7 +5,7 @@ import { Button, CopyButton, counted, Note, Problem } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { Unsaved } from '../../kit/leaving'
 import { useAct } from '../../kit/useAct'
-import { Moment } from '../../kit/When'
+import { When } from '../../kit/When'
 import type { Place } from './Frame'
 import { listBelow, recoverMissing, type Tally } from './recovery'
 
@@ -39,7 +39,7 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
           <div className="stack-s">
             <p>
               These secrets are missing, deleted or destroyed in the live data. Recovery restores the values that they had on{' '}
-              <Moment at={snapshot.taken_at ?? ''} />:
+              <When at={snapshot.taken_at ?? ''} />:
             </p>
             <Lines label="Secrets to recover" lines={plan.recovered} />
             <Rest tally={plan} />

@@ -143,7 +143,7 @@ function Lease({ id, onClose, onEnd }: { id: string; onClose: () => void; onEnd:
                 'Expires',
                 data.expire_time ? (
                   <>
-                    <When at={data.expire_time} /> <span className="muted">({seconds(data.ttl)} left)</span>
+                    <When at={data.expire_time} /> <span className="muted">({seconds(data.ttl, 2)} left)</span>
                   </>
                 ) : (
                   'never'

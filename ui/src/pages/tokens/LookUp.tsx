@@ -128,7 +128,7 @@ export function LookUp({ given }: { given: string }) {
                 'Expires',
                 t.expire_time ? (
                   <>
-                    <When at={t.expire_time} /> <span className="muted">({seconds(t.ttl)} left)</span>
+                    <When at={t.expire_time} /> <span className="muted">({seconds(t.ttl, 2)} left)</span>
                   </>
                 ) : (
                   'never'
