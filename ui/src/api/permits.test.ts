@@ -29,6 +29,7 @@ test('every write that the types do not check has been reviewed', () => {
     'pages/recover/Choose.tsx', // loading a snapshot changes no live data
     'pages/recover/recovery.ts', // a dry run, unless the caller has a permit
     'pages/secrets/Unwrap.tsx',
+    ...Array(4).fill('pages/secrets/compare/copy.ts'), // writeCopy takes a permit
     ...Array(2).fill('pages/secrets/kv.ts'), // guarded by check-and-set, or by saving.ts
     'pages/secrets/sendRequest.ts', // neither destructive nor stored
     'pages/start/Init.tsx',

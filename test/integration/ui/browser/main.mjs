@@ -4,6 +4,7 @@ import * as access from './access.mjs'
 import * as account from './account.mjs'
 import * as audit from './audit.mjs'
 import * as backup from './backup.mjs'
+import * as compare from './compare.mjs'
 import * as database from './database.mjs'
 import * as defaults from './defaults.mjs'
 import * as destroy from './destroy.mjs'
@@ -252,6 +253,9 @@ const parts = {
     ['walk: in a namespace', walk.inNamespace],
     ['names: one person has one name', names.onePerson],
     ['names: durations and times', names.durationsAndTimes],
+    ['compare: folders', compare.folders],
+    ['compare: few rights and concurrent changes', compare.guards],
+    ['compare: sibling secrets in KV 1', compare.siblingSecrets],
   ],
 }
 

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
-import { useState } from 'react'
+import { Link, useSearch } from '@tanstack/react-router'
+import { lazy, Suspense, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { Button, Empty, Icon, Loading, Menu, PageHead, Problem } from '../../kit'
@@ -16,6 +16,8 @@ import { OtherEngine } from './OtherEngine'
 import { TransferFolder } from './TransferFolder'
 import './secrets.css'
 
+const Compare = lazy(() => import('./compare/Compare'))
+
 /** A folder of a key-value engine. */
 export default function Browse() {
   const { kv, mount, path, error } = useAddress()
@@ -30,6 +32,11 @@ function describe(kv: Kv) {
   return kv.v2 ? 'Key-value secrets with versions.' : 'Key-value secrets without versions.'
 }
 
+function canCompare(names: string[]) {
+  const folders = names.filter((name) => name.endsWith('/')).length
+  return folders >= 2 || names.length - folders >= 2
+}
+
 function Folder({ kv, folder }: { kv: Kv; folder: string }) {
   const client = useQueryClient()
   const { data, error, refetch, isFetching } = useQuery(namesOf(kv, folder))
@@ -38,12 +45,37 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
   const named = useUsable(kv.mount, '')?.some((item) => item.actions.includes('create') && item.literal.replace(/[^/]*$/, '') === folder)
   const mayCreate = anyName || !!named
   const reload = () => void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
+  const { tab } = useSearch({ strict: false })
+  const isComparable = !!data && canCompare(data)
+  const crumbs = <Crumbs mount={kv.mount} path={folder} />
+  const title = folder ? `${folder.split('/').at(-2)}/` : kv.mount
+  const params = { mount: kv.mount, _splat: folder }
+
+  if (tab === 'compare' && isComparable)
+    return (
+      <div>
+        <PageHead above={crumbs} title={title}>
+          <Link className="button" to="/secrets/$mount/list/$" params={params} activeOptions={{ exact: true }}>
+            Back to list
+          </Link>
+        </PageHead>
+        <Suspense fallback={<Loading />}>
+          <Compare kv={kv} folder={folder} names={data} />
+        </Suspense>
+      </div>
+    )
+
   return (
     <div>
-      <PageHead above={<Crumbs mount={kv.mount} path={folder} />} title={folder ? `${folder.split('/').at(-2)}/` : kv.mount} about={!folder && describe(kv)}>
+      <PageHead above={crumbs} title={title} about={!folder && describe(kv)}>
         <Button look="quiet" icon="refresh" aria-label="Reload" isDisabled={isFetching} onPress={reload} />
         {anyName && folder && !!data?.length && (
           <Menu label="More about this folder" entries={[{ label: 'Copy or move…', icon: 'copy', run: () => transfer(true) }]} />
+        )}
+        {isComparable && (
+          <Link className="button" to="/secrets/$mount/list/$" params={params} search={{ tab: 'compare' }}>
+            Compare
+          </Link>
         )}
         {mayCreate && (
           <Link className="button primary" to="/secrets/$mount/create/$" params={{ mount: kv.mount, _splat: folder }} data-create>

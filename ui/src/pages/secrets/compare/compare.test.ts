@@ -1,0 +1,115 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import { parse, stringify } from '../../../api/json'
+import type { Capability } from '../../../api/queries'
+import type { Data } from '../data'
+import { suggestColumns, suggestLayout } from './columns'
+import { type Copy, checkCopy, planCopy } from './copy'
+import { batchSize, notStarted, type Reading, readBatch, readOne } from './read'
+import { isSame, rowsOf, sourcesFor } from './rows'
+
+vi.mock('../../../api/session', () => ({ session: { token: () => 'token', namespace: () => '', signal: () => undefined } }))
+afterEach(() => vi.unstubAllGlobals())
+
+const kv1 = { mount: 'kv/', v2: false }
+const kv2 = { mount: 'kv/', v2: true }
+const scope = { kv: kv1, folder: '', columns: ['dev/', 'prod/'] }
+const { signal } = new AbortController()
+
+const found = (json: string, path = 'dev'): Reading => ({ path, state: 'found', data: parse(json) as Data, version: 3 })
+const without = (state: Reading['state']): Reading => ({ path: 'prod', state, data: {}, version: 0 })
+const rows = (...readings: Reading[]) => rowsOf({ name: 'db', readings })
+
+/** Serves a KV 1 mount: the data, or an error status, by URL. */
+function serve(responses: Record<string, Data | number>) {
+  const fetch = vi.fn(async (url: string) => {
+    const data = responses[url.replace('/v1/kv/', '')] ?? 404
+    return typeof data === 'number' ? Response.json({ errors: [] }, { status: data }) : Response.json({ data })
+  })
+  vi.stubGlobal('fetch', fetch)
+  return fetch
+}
+
+test('suggests environments in the order of promotion', () => {
+  expect(suggestColumns(['dev/', 'devices/', 'prod-eu/', 'qa', 'staging/'], 'folders')).toEqual(['dev/', 'staging/', 'prod-eu/'])
+  expect(suggestLayout(['a/', 'b/', 'dev', 'prod'])).toBe('secrets')
+})
+
+test.each([
+  ['1', '"1"', true],
+  ['null', '""', true],
+  ['9007199254740993', '9007199254740992', true],
+  ['{"a":1,"b":2}', '{"b":2,"a":1}', false],
+])('%s and %s differ: %s', (a, b, differs) => {
+  expect(rows(found(`{"k":${a}}`), found(`{"k":${b}}`))).toMatchObject([{ differs, hasGap: false }])
+})
+
+test.each(['denied', 'failed', 'deleted', 'destroyed'] as const)('a %s secret is not a gap, a match or a target', (state) => {
+  const all = [...rows(found('{"k":1}'), without(state)), ...rows(without(state), without(state))]
+  expect(all.map((row) => row.hasGap || isSame(row))).toEqual([false, false])
+  expect(all.flatMap((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)))).toEqual([])
+})
+
+test('__proto__ is an ordinary key', () => {
+  const source = found('{"__proto__":1.0}')
+  const target = found('{}')
+  expect(rows(source, target)).toMatchObject([{ key: '__proto__', hasGap: true }])
+  expect(stringify(planCopy(kv2, '__proto__', source, target, ['update'])?.body)).toBe('{"data":{"__proto__":1.0},"options":{"cas":3}}')
+})
+
+test.each<[Capability, Reading['state'], string, string | undefined]>([
+  ['read', 'found', '1', undefined],
+  ['create', 'found', '1', undefined],
+  ['update', 'found', '1', 'POST'],
+  ['patch', 'found', '1', 'PATCH'],
+  ['patch', 'found', 'null', undefined],
+  ['root', 'found', 'null', 'POST'],
+  ['update', 'missing', '1', undefined],
+  ['create', 'missing', '1', 'POST'],
+])('with %s on a %s target, %s is copied by %s', (capability, state, value, method) => {
+  expect(planCopy(kv2, 'k', found(`{"k":${value}}`), without(state), [capability])?.method).toBe(method)
+})
+
+test('a copy checks both secrets again', async () => {
+  const copy = planCopy(kv1, 'k', found('{"k":1}'), found('{"x":1}', 'prod'), ['root']) as Copy
+  const check = (dev: Data | number, prod: Data | number) => {
+    serve({ dev, prod })
+    return checkCopy(kv1, copy, signal)
+  }
+
+  await expect(check({ k: 1, unrelated: 1 }, { x: 1 })).resolves.toBe(true)
+  await expect(check({ k: 1 }, { x: 1, k: 1 })).resolves.toBe(false)
+  await expect(check({ k: 2 }, { x: 1 })).rejects.toThrow('dev changed')
+  await expect(check({ k: 1 }, { x: 2 })).rejects.toThrow('prod changed')
+  await expect(check({ k: 1 }, 404)).rejects.toThrow('prod changed')
+  await expect(check({ k: 1 }, 503)).rejects.toThrow('Could not read prod')
+})
+
+test('only a read proves a gap', async () => {
+  serve({ 'dev?list=true': { keys: ['a', 'b', 'c', 'd'] }, 'prod?list=true': 403, 'prod/a': { k: 1 }, 'prod/b': 403, 'prod/c': 429 })
+  const { secrets, unlisted } = await readBatch(scope, notStarted, signal)
+  expect(secrets.map((secret) => secret.readings[1]?.state)).toEqual(['found', 'denied', 'failed', 'missing'])
+  expect(unlisted).toEqual(['prod/'])
+})
+
+test('a missing mount is not a gap', async () => {
+  vi.stubGlobal('fetch', async () => Response.json({ errors: ['no handler for route'] }, { status: 404 }))
+  expect(await readOne(kv2, 'dev', signal)).toMatchObject({ state: 'failed' })
+})
+
+test('reads a large tree in batches, each secret once', async () => {
+  const keys = Array.from({ length: 300 }, (_, i) => `s${i}`).sort()
+  const fetch = serve({ 'dev?list=true': { keys: ['a/'] }, 'dev/a?list=true': { keys }, 'prod?list=true': { keys: ['a', 'z'] } })
+
+  const first = await readBatch(scope, notStarted, signal)
+  expect(fetch).toHaveBeenCalledTimes(2 * batchSize)
+
+  const second = await readBatch(scope, first, signal)
+  expect(second.secrets.map((secret) => secret.name)).toEqual(['a', ...keys.map((key) => `a/${key}`), 'z'])
+  expect(second.pending).toEqual([])
+})
+
+test('sends nothing after the user has left', async () => {
+  const fetch = serve({})
+  await readBatch(scope, { ...notStarted, pending: ['a', 'b/'] }, AbortSignal.abort())
+  expect(fetch).not.toHaveBeenCalled()
+})
