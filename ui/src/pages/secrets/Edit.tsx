@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { isForbidden, isMissing } from '../../api/errors'
+import { stringify } from '../../api/json'
 import { Button, Loading, Note, PageHead, Problem, TextField } from '../../kit'
 import { Unsaved } from '../../kit/parts'
 import { Conflict } from './Conflict'
@@ -123,7 +124,7 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
       )}
       {conflict && data && !saved && (
         <Conflict
-          key={conflict.version + JSON.stringify(Object.keys(conflict.data))}
+          key={stringify(conflict)}
           base={start.data}
           mine={data}
           theirs={conflict.data}
