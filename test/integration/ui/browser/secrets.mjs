@@ -144,7 +144,7 @@ export async function versions() {
 export async function metadata() {
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('tab', { name: 'Metadata' }).click()
-  await page.getByRole('button', { name: 'Edit' }).click()
+  await page.getByRole('button', { name: 'Edit', exact: true }).click()
   await page.getByLabel('Metadata key 1').fill('owner')
   await page.getByLabel('Metadata value 1').fill('team-storage')
   await page.getByLabel('Versions to keep').fill('7')

@@ -31,7 +31,7 @@ export async function tabs() {
   await across(await enter(keys.root, '/auth/typed'), [['Configuration', 'Required issuer', 'https://issuer'], ['Test a sign-in', 'Token', 'e.y.J']])
   await api('POST', 'secret/data/typed', { data: { a: 'b' } })
   const secret = await enter(keys.root, '/secrets/secret%2F/show/typed')
-  await across(secret, [['Metadata', 'Metadata key 1', 'owner', () => secret.getByRole('tabpanel').getByRole('button', { name: 'Edit' }).first().click()]])
+  await across(secret, [['Metadata', 'Metadata key 1', 'owner', () => secret.getByRole('tabpanel').getByRole('button', { name: 'Edit', exact: true }).first().click()]])
 
   // What is not shown asks nothing meanwhile.
   const watched = await enter(keys.root, '/cluster?tab=nodes')

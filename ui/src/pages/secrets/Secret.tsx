@@ -1,9 +1,10 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
-import { lazy, Suspense, useEffect, useState } from 'react'
+import { Activity, lazy, Suspense, useEffect, useState } from 'react'
 import { isForbidden } from '../../api/errors'
 import { allows, capabilities, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Note, PageHead, Problem, toast } from '../../kit'
+import { mayLeave } from '../../kit/leaving'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { WhyDenied } from '../../kit/WhyDenied'
@@ -19,6 +20,7 @@ import { seen } from './recent'
 import { Share } from './Share'
 import { Transfer } from './Transfer'
 import { useSecretPage } from './useSecretPage'
+import { type ValueEdit, ValueEditor } from './ValueEditor'
 import { Values } from './Values'
 import { Versions } from './Versions'
 import './secrets.css'
@@ -58,6 +60,29 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   useEffect(() => {
     if (data?.data) seen(kv, path)
   }, [data?.data, kv, path])
+
+  // An open editor keeps its rows, even if a refetch finds the secret changed or deleted.
+  const [edit, setEdit] = useState<ValueEdit>()
+  const values = edit ? edit.start.data : data?.data
+  const mayUpdate = useMay(paths.data, 'update')
+  const mayPatch = useMay(kv.v2 ? paths.data : '', 'patch')
+  const mayChange = mayUpdate || mayPatch
+  const isEditable = mayChange && version === undefined
+
+  const startEdit = (key: string) => {
+    if (data?.data) setEdit({ key, start: { data: data.data, version: data.version } })
+  }
+
+  const openVersion = async (number: number) => {
+    if (edit) {
+      const confirmed = await mayLeave()
+      if (!confirmed) return
+      setEdit(undefined)
+    }
+
+    setVersion(number === meta?.current_version ? undefined : number)
+    setTab('data')
+  }
 
   const more: MenuEntry[] = [
     ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setAsk('share') }] : []),
@@ -114,7 +139,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         )}
         {more.length > 0 && <Menu label="More about this secret" entries={more} />}
       </PageHead>
-      {missing ? (
+      {missing && !edit ? (
         <div className="card">
           <Empty icon="key" title="There is no secret here">
             <p>The path is wrong, or the secret was deleted.</p>
@@ -140,18 +165,26 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
               label: 'Data',
               show: () => (
                 <>
-                  {!data && !error ? (
-                    <Loading />
-                  ) : !data ? (
+                  {!data && !error && <Loading />}
+                  {!data && error && (
                     <div className="card">
                       <Empty icon="lock" title="No access">
                         <p>There is no secret at this path, or your policies do not allow reading it.</p>
                         <WhyDenied error={error} />
                       </Empty>
                     </div>
-                  ) : data.data ? (
-                    <Values data={data.data} name={name} />
-                  ) : (
+                  )}
+                  {values && (
+                    <Activity mode={data ? 'visible' : 'hidden'}>
+                      <Values
+                        data={values}
+                        name={name}
+                        onEdit={isEditable ? startEdit : undefined}
+                        editing={edit && { key: edit.key, editor: <ValueEditor kv={kv} path={path} edit={edit} onClose={() => setEdit(undefined)} /> }}
+                      />
+                    </Activity>
+                  )}
+                  {data && !values && (
                     <div className="card">
                       <Empty icon="trash" title={data.destroyed ? 'This version was destroyed' : 'This version was deleted'}>
                         <p>
@@ -187,17 +220,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
             meta && {
               id: 'versions',
               label: 'Versions',
-              show: () => (
-                <Versions
-                  kv={kv}
-                  path={path}
-                  meta={meta}
-                  onOpen={(v) => {
-                    setVersion(v === meta.current_version ? undefined : v)
-                    setTab('data')
-                  }}
-                />
-              ),
+              show: () => <Versions kv={kv} path={path} meta={meta} onOpen={(number) => void openVersion(number)} />,
             },
             meta && { id: 'metadata', label: 'Metadata', show: () => <MetadataTab kv={kv} path={path} meta={meta} /> },
             !kv.own && { id: 'access', label: 'Access', show: () => <AccessTab kv={kv} path={path} /> },

@@ -1,11 +1,20 @@
-import { useState } from 'react'
+import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
 import { Button, CopyButton, Segments } from '../../kit'
 import { Download } from './Download'
 import { asText, type Data } from './data'
 
+interface Props {
+  data: Data
+  name?: string
+  /** Gives each row an edit button. */
+  onEdit?: (key: string) => void
+  /** Shows `editor` in place of the value of `key`. */
+  editing?: { key: string; editor: ReactNode }
+}
+
 /** What a secret holds, masked until asked for. */
-export function Values({ data, name = 'secret' }: { data: Data; name?: string }) {
+export function Values({ data, name = 'secret', onEdit, editing }: Props) {
   const [json, setJson] = useState(false)
   const [shown, setShown] = useState<ReadonlySet<string>>(new Set())
   const keys = Object.keys(data)
@@ -18,6 +27,7 @@ export function Values({ data, name = 'secret' }: { data: Data; name?: string })
     })
   const text = stringify(data, 2)
   const hidden = JSON.stringify(Object.fromEntries(keys.map((k) => [k, '•••'])), null, 2)
+  const needsRows = !json || editing !== undefined // an editor keeps its input behind the JSON view
   return (
     <section className="card" aria-label="Data">
       <div className="card-head">
@@ -38,42 +48,69 @@ export function Values({ data, name = 'secret' }: { data: Data; name?: string })
           </Button>
         </div>
       </div>
-      {json ? (
+      {json && (
         <div className="snippet json">
           <pre tabIndex={0} role="group" aria-label="The secret as JSON">
             {all ? text : hidden}
           </pre>
         </div>
-      ) : keys.length === 0 ? (
-        <p className="muted pad-s">This version has no keys.</p>
-      ) : (
-        <dl className="pairs">
+      )}
+      {!json && keys.length === 0 && <p className="muted pad-s">This version has no keys.</p>}
+      {needsRows && keys.length > 0 && (
+        <dl className="pairs" hidden={json}>
           {keys.map((key) => (
-            <div key={key}>
-              <dt>{key}</dt>
-              <dd>
-                {shown.has(key) ? (
-                  <pre className="value">{asText(data[key]) || <span className="muted">empty</span>}</pre>
-                ) : (
-                  <span className="dots" role="img" aria-label="hidden">
-                    ••••••••••••
-                  </span>
-                )}
-              </dd>
-              <dd className="acts">
-                <Button
-                  look="quiet"
-                  small
-                  icon={shown.has(key) ? 'eyeOff' : 'eye'}
-                  aria-label={`${shown.has(key) ? 'Hide' : 'Show'} ${key}`}
-                  onPress={() => toggle(key)}
-                />
-                <CopyButton text={asText(data[key])} what={key} secret />
-              </dd>
-            </div>
+            <Row key={key} name={key} text={asText(data[key])} shown={shown.has(key)} onToggle={() => toggle(key)} onEdit={onEdit} editing={editing} />
           ))}
         </dl>
       )}
     </section>
+  )
+}
+
+interface RowProps extends Pick<Props, 'onEdit' | 'editing'> {
+  name: string
+  text: string
+  shown: boolean
+  onToggle: () => void
+}
+
+function Row({ name, text, shown, onToggle, onEdit, editing }: RowProps) {
+  const isEditing = editing?.key === name
+  const wasEditing = useRef(false)
+  const actions = useRef<HTMLElement>(null)
+
+  useEffect(() => {
+    const editorClosed = wasEditing.current && !isEditing
+    if (editorClosed) actions.current?.querySelector<HTMLElement>('[data-edit]')?.focus()
+    wasEditing.current = isEditing
+  }, [isEditing])
+
+  if (isEditing) {
+    return (
+      <div>
+        <dt>{name}</dt>
+        <dd>{editing.editor}</dd>
+      </div>
+    )
+  }
+
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>
+        {shown ? (
+          <pre className="value">{text || <span className="muted">empty</span>}</pre>
+        ) : (
+          <span className="dots" role="img" aria-label="hidden">
+            ••••••••••••
+          </span>
+        )}
+      </dd>
+      <dd className="acts" ref={actions}>
+        <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={`${shown ? 'Hide' : 'Show'} ${name}`} onPress={onToggle} />
+        <CopyButton text={text} what={name} secret />
+        {onEdit && <Button look="quiet" small icon="edit" aria-label={`Edit ${name}`} data-edit isDisabled={!!editing} onPress={() => onEdit(name)} />}
+      </dd>
+    </div>
   )
 }

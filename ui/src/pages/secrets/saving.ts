@@ -14,8 +14,11 @@ export interface Seen {
   version: number
 }
 
-/** Saves a secret that was `start` when its editor opened. A newer state is a conflict, or `taken` where a new secret was to be; neither is overwritten. */
-export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
+/**
+ * Saves a secret that was `start` when its editor opened. A newer state is a conflict, or `taken` where a new secret was to be; neither is overwritten.
+ * With `mustExist`, saving fails if the secret was deleted meanwhile.
+ */
+export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen, { mustExist = false } = {}) {
   const client = useQueryClient()
   const mayPatch = useMay(kv.v2 && !isNew ? at.data(kv, path) : '', 'patch')
   const mayUpdate = useMay(start.version < 0 ? at.data(kv, path) : '', 'update')
@@ -27,7 +30,11 @@ export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
   const [saved, setSaved] = useState(false)
 
   const send = async (data: Data, seen: Seen): Promise<void> => {
-    if (!kv.v2 && !isNew && seen.version >= 0) {
+    if (mustExist) {
+      // Check-and-set misses a deleted version, and a recreated secret that has reached the same version number.
+      const now = await readExisting(kv, path)
+      if (!same(now.data, seen.data)) return setConflict(now)
+    } else if (!kv.v2 && !isNew && seen.version >= 0) {
       const now = await current(kv, path) // it has no check of its own: look, as late as possible
       if (!same(now, seen.data)) return setConflict({ data: now, version: 0 })
     }
@@ -85,6 +92,17 @@ async function writeUnseen(kv: Kv, path: string, data: Data, guard: Guard) {
     })
     await writeSecret(kv, path, data, undefined)
   }
+}
+
+async function readExisting(kv: Kv, path: string): Promise<Seen> {
+  try {
+    const { data, version } = await readSecret(kv, path)
+    if (data) return { data, version }
+  } catch (e) {
+    if (!isMissing(e)) throw e
+  }
+
+  throw new Error('This secret was deleted while you were editing. Your value was not saved.')
 }
 
 const current = (kv: Kv, path: string) =>
