@@ -1,17 +1,23 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { allows, capabilities } from '../../api/queries'
-import { Badge, Button, Check, Confirm, Loading, Menu, type MenuEntry, Problem, Select, Table, toast } from '../../kit'
+import { Badge, Button, Check, type Column, Confirm, Loading, Menu, type MenuEntry, Problem, Select, Table, toast } from '../../kit'
 import { When } from '../../kit/When'
+import { EntityName } from '../identity/EntityName'
+import { ChangedKeys } from './ChangedKeys'
 import { Diff } from './Diff'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
+import { useKeyChanges } from './useKeyChanges'
+
+const pageSize = 50
 
 type Ask = { kind: 'delete' | 'destroy' | 'rollback'; version: number }
 
-/** All versions of a secret: what became of each, two side by side, and what can be undone. */
+/** All versions of a secret: who wrote each and what it changed, two side by side, and what can be undone. */
 export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; meta: Metadata; onOpen: (version: number) => void }) {
   const client = useQueryClient()
   const [ask, setAsk] = useState<Ask>()
+  const [limit, setLimit] = useState(pageSize)
   const paths = {
     data: at.data(kv, path),
     delete: at.action(kv, 'delete', path),
@@ -53,13 +59,42 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
         : []),
     ]
   }
+
+  const mayRead = allows(caps?.[paths.data], 'read')
+  const readable = rows.filter((r) => !r.destroyed && !isDeleted(r)).map((r) => r.version)
+  const [comparing, setComparing] = useState(false)
+  const [showsKeys, setShowsKeys] = useState(false)
+  const keyChanges = useKeyChanges(kv, path, meta)
+
+  const toggleKeys = () => {
+    if (!showsKeys) void keyChanges.load(meta.current_version)
+    setShowsKeys(!showsKeys)
+  }
+  const keysColumn: Column<{ version: number }> = {
+    head: 'Keys',
+    cell: ({ version }) => <ChangedKeys version={version} state={keyChanges.stateOf(version)} onLoad={() => void keyChanges.load(version)} />,
+  }
+
   return (
     <div className="stack">
-      <Compare kv={kv} path={path} versions={rows.filter((r) => !r.destroyed && !isDeleted(r)).map((r) => r.version)} />
+      {mayRead && readable.length > 0 && (
+        <div className="row">
+          <Button icon={showsKeys ? 'eyeOff' : 'eye'} onPress={toggleKeys}>
+            {showsKeys ? 'Hide changed keys' : 'Show changed keys'}
+          </Button>
+          {readable.length > 1 && (
+            <Button icon="list" aria-expanded={comparing} onPress={() => setComparing(!comparing)}>
+              Compare versions
+            </Button>
+          )}
+          <span className="muted small">Comparing counts as reading the secret.</span>
+        </div>
+      )}
+      {comparing && <Compare kv={kv} path={path} versions={readable} onClose={() => setComparing(false)} />}
       <div className="card">
         <Table
           label="Versions"
-          rows={rows}
+          rows={rows.slice(0, limit)}
           id={(r) => String(r.version)}
           columns={[
             {
@@ -73,6 +108,8 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
               ),
             },
             { head: 'Written', cell: (r) => <When at={r.created_time} /> },
+            { head: 'Author', cell: (r) => <Authors of={r} /> },
+            ...(mayRead && showsKeys ? [keysColumn] : []),
             {
               head: 'Actions',
               hideHead: true,
@@ -84,6 +121,13 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
             },
           ]}
         />
+        {rows.length > limit && (
+          <div className="browse-more">
+            <Button small onPress={() => setLimit(limit * 2)}>
+              Show older versions
+            </Button>
+          </div>
+        )}
       </div>
       {ask?.kind === 'delete' && (
         <Confirm
@@ -118,24 +162,33 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
   )
 }
 
-function Compare({ kv, path, versions }: { kv: Kv; path: string; versions: number[] }) {
+function Authors({ of: version }: { of: VersionInfo }) {
+  return (
+    <div className="break">
+      <Author of={version.created_by} />
+      {version.deleted_by && (
+        <div className="muted small">
+          Deleted by <Author of={version.deleted_by} />
+        </div>
+      )}
+    </div>
+  )
+}
+
+function Author({ of: author }: { of: VersionInfo['created_by'] }) {
+  if (!author) return <span className="muted">Not recorded</span>
+  return <EntityName id={author.entity_id}>{author.actor}</EntityName>
+}
+
+function Compare({ kv, path, versions, onClose }: { kv: Kv; path: string; versions: number[]; onClose: () => void }) {
   const [from, setFrom] = useState<number>()
   const [to, setTo] = useState<number>()
-  const [on, setOn] = useState(false)
   const [reveal, setReveal] = useState(false)
   const a = from ?? versions[1],
     b = to ?? versions[0]
-  const left = useQuery({ ...secretOf(kv, path, a), enabled: on && a !== undefined })
-  const right = useQuery({ ...secretOf(kv, path, b), enabled: on && b !== undefined })
+  const left = useQuery({ ...secretOf(kv, path, a), enabled: a !== undefined })
+  const right = useQuery({ ...secretOf(kv, path, b), enabled: b !== undefined })
   if (versions.length < 2 || a === undefined || b === undefined) return null
-  if (!on)
-    return (
-      <div>
-        <Button icon="list" onPress={() => setOn(true)}>
-          Compare versions
-        </Button>
-      </div>
-    )
   const options = versions.map((v) => ({ value: String(v), label: `Version ${v}` }))
   return (
     <div className="card pad stack">
@@ -154,7 +207,7 @@ function Compare({ kv, path, versions }: { kv: Kv; path: string; versions: numbe
         <Check checked={reveal} onChange={setReveal}>
           Show values
         </Check>
-        <Button small onPress={() => setOn(false)}>
+        <Button small onPress={onClose}>
           Close
         </Button>
       </div>
