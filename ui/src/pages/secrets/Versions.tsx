@@ -39,7 +39,9 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
       )
   const rollback = async (version: number) => {
     const old = await readSecret(kv, path, version)
-    await writeSecret(kv, path, old.data ?? {}, meta.current_version)
+    if (!old.data) throw new Error(`Version ${version} was deleted. Nothing was restored.`)
+
+    await writeSecret(kv, path, old.data, meta.current_version)
     await changed()
     toast(`Version ${version} was restored as a new version.`)
   }
