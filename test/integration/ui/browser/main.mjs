@@ -46,6 +46,7 @@ import * as tasks from './tasks.mjs'
 import * as totp from './totp.mjs'
 import * as typed from './typed.mjs'
 import * as untouched from './untouched.mjs'
+import * as values from './values.mjs'
 import * as verdict from './verdict.mjs'
 import * as walk from './walk.mjs'
 
@@ -256,6 +257,10 @@ const parts = {
     ['compare: folders', compare.folders],
     ['compare: few rights and concurrent changes', compare.guards],
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
+    ['edit a value in its row', values.editInRow],
+    ['a row keeps its input', values.keepInput],
+    ['edit a row without versions', values.editUnversioned],
+    ['authors and changed keys', values.history],
   ],
 }
 

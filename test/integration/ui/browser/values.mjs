@@ -1,0 +1,196 @@
+// Editing a value in its row, and the history of a secret.
+import { api, both, check, enter, equal, eventually, keys, nodes, signIn, tokenWith, until } from './lib.mjs'
+
+const button = (page, name) => page.getByRole('button', { name, exact: true })
+const field = (page, key) => page.getByLabel(`Value of ${key}`, { exact: true })
+const tab = (page, name) => page.getByRole('tab', { name, exact: true }).click()
+const focused = (locator) => until(`${locator} has the focus`, () => locator.evaluate((element) => element === document.activeElement))
+const refetch = (page) => page.evaluate(() => dispatchEvent(new Event('visibilitychange')))
+
+const secretPage = '/secrets/rows%2F/show/app'
+const put = (data, token) => api('POST', 'rows/data/app', { data }, token)
+const stored = async () => (await api('GET', 'rows/data/app')).data.data
+
+async function typeValue(page, key, value) {
+  await button(page, `Edit ${key}`).click()
+  await field(page, key).fill(value)
+}
+
+/** On a secret's page, sets one value by clicking, and waits until it is saved. */
+export async function editValue(page, key, value) {
+  await typeValue(page, key, value)
+  await button(page, 'Save').click()
+  await field(page, key).waitFor({ state: 'detached' })
+}
+
+/** A step that runs with a KV mount at rows/. */
+const withMount = (version, step) => async () => {
+  await api('POST', 'sys/mounts/rows', { type: 'kv', options: { version } })
+  try {
+    await step()
+  } finally {
+    await api('DELETE', 'sys/mounts/rows')
+    await api('DELETE', 'sys/policies/acl/rows')
+  }
+}
+
+export const editInRow = withMount('2', async () => {
+  // JSON.parse and JSON.stringify would round these numbers.
+  const raw = async (method, body) => (await fetch(`${nodes[0]}/v1/rows/data/app`, { method, body, headers: { 'X-Vault-Token': keys.root } })).text()
+  const untouched = ['"big":9007199254740993', '"float":1.0', '"mixed":"a\\r\\nb\\n"', '"nested":{"a":null}', '"none":null']
+
+  for (const capability of ['update', 'patch']) {
+    await raw('POST', `{"data":{${untouched},"__proto__":"old","pem":"a\\r\\nb","port":1}}`)
+    const page = await enter(await tokenWith({ 'rows/data/app': ['read', capability] }, 'rows'), secretPage)
+
+    await button(page, 'Edit __proto__').press('Enter')
+    await focused(field(page, '__proto__'))
+    await page.keyboard.type('x')
+    await page.keyboard.press('Shift+Enter')
+    await page.keyboard.press('Enter')
+    await focused(button(page, 'Edit __proto__'))
+
+    await typeValue(page, 'big', '12a')
+    await page.keyboard.press('Enter')
+    await page.getByText('Enter JSON').waitFor()
+    if (capability === 'patch') {
+      await field(page, 'big').fill('null')
+      await page.keyboard.press('Enter')
+      await page.getByText('needs the update capability').waitFor()
+      await both(page, 'row-invalid')
+    }
+    await page.keyboard.press('Escape')
+    await focused(button(page, 'Edit big'))
+
+    await editValue(page, 'pem', 'a\nc')
+    await editValue(page, 'port', '9007199254740995')
+    const saved = await raw('GET')
+    for (const pair of [...untouched, '"__proto__":"x\\n"', '"pem":"a\\r\\nc"', '"port":9007199254740995']) {
+      check(saved.includes(pair), `with ${capability}, ${pair} is not in ${saved}`)
+    }
+  }
+})
+
+export const keepInput = withMount('2', async () => {
+  await put({ a: 'old', b: 'old' })
+  const token = await tokenWith({ 'rows/*': ['read', 'update'] }, 'rows')
+  const page = await enter(token, secretPage)
+
+  // A refetch does not move the base of the edit.
+  await typeValue(page, 'a', 'mine')
+  await put({ a: 'theirs', b: 'theirs' })
+  await refetch(page)
+  await page.getByText('Version 2').waitFor()
+  await field(page, 'a').press('Enter')
+  await page.getByRole('dialog').press('Escape')
+  await focused(field(page, 'a'))
+  await page.keyboard.press('Enter')
+  await page.getByLabel('a: keep yours').check()
+  await button(page, 'Save merged secret').click()
+  await focused(button(page, 'Edit a'))
+  equal(await stored(), { a: 'mine', b: 'theirs' }, 'after a conflict')
+
+  // Only check-and-set can catch a write that arrives just before ours.
+  await page.route('**/v1/rows/data/app', async (route) => {
+    if (route.request().method() === 'POST') await put({ a: 'mine', b: 'raced' })
+    await route.continue()
+  })
+  await typeValue(page, 'a', 'kept')
+  await page.keyboard.press('Enter')
+  await page.getByText('Version 4 was saved').waitFor()
+  await page.unrouteAll()
+
+  await api('POST', 'auth/token/revoke', { token })
+  await button(page, 'Save merged secret').click()
+  await signIn(page, keys.root)
+  await field(page, 'a').waitFor({ state: 'detached' })
+  equal(await stored(), { a: 'kept', b: 'raced' }, 'after signing in again')
+
+  await typeValue(page, 'a', 'late')
+  await api('DELETE', 'rows/data/app')
+  await refetch(page)
+  await field(page, 'a').press('Enter')
+  await page.getByText('deleted while you were editing').waitFor()
+  equal(await field(page, 'a').inputValue(), 'late', 'the input after a deletion')
+
+  await tab(page, 'Versions')
+  await button(page, 'Version 2').click()
+  await page.getByRole('menuitem', { name: 'Restore' }).click()
+  await api('POST', 'rows/delete/app', { versions: [2] })
+  await button(page, 'Restore').click()
+  await page.getByText('Nothing was restored').waitFor()
+  await button(page, 'Cancel').click()
+
+  await button(page, 'Version 1').click()
+  await page.getByRole('menuitem', { name: 'Show' }).click()
+  await button(page, 'Leave').click()
+  await button(page, 'Show a').waitFor()
+  equal(await button(page, 'Edit a').count(), 0, 'edit buttons of an older version')
+})
+
+export const editUnversioned = withMount('1', async () => {
+  for (const mount of ['rows', 'cubbyhole']) {
+    const path = `${mount}/row`
+    await api('POST', path, { a: 'old', b: 1 })
+    const page = await enter(keys.root, `/secrets/${mount}%2F/show/row`)
+
+    await typeValue(page, 'a', 'mine')
+    await api('POST', path, { a: 'old', b: 2 })
+    await page.keyboard.press('Enter')
+    await page.getByRole('dialog').waitFor()
+    await api('POST', path, { a: 'theirs', b: 3 })
+    await button(page, 'Save merged secret').click()
+    await button(page, '1 left to choose').waitFor()
+    await page.getByLabel('a: keep yours').check()
+    await button(page, 'Save merged secret').click()
+    await focused(button(page, 'Edit a'))
+    equal((await api('GET', path)).data, { a: 'mine', b: 3 }, `${path} after two conflicts`)
+
+    await typeValue(page, 'a', 'late')
+    await api('DELETE', path)
+    await refetch(page)
+    await field(page, 'a').press('Enter')
+    await page.getByText('deleted while you were editing').waitFor()
+  }
+})
+
+export const history = withMount('2', async () => {
+  await api('POST', 'rows/metadata/app', { max_versions: 18 })
+  for (let version = 1; version < 20; version++) await put({ password: `hunter${version}`, host: 'db', user: 'app' })
+  const deploy = (await api('POST', 'auth/token/create', { display_name: 'deploy', ttl: '5m' })).auth.client_token
+  await put({ password: 'hunter20', url: 'db', user: 'app' }, deploy)
+  await api('POST', 'rows/delete/app', { versions: [7] }, deploy)
+  await api('POST', 'rows/destroy/app', { versions: [5] })
+  await api('POST', 'auth/token/revoke', { token: deploy })
+
+  const page = await enter(await tokenWith({ 'rows/*': ['read'] }, 'rows'), `${secretPage}?tab=versions`)
+  const row = (version) => page.locator('tbody tr').nth(20 - version)
+  const keysOf = async (version) => (await row(version).locator('[data-head="Keys"]').innerText()).replace(/\s+/g, ' ').trim()
+  const reads = () => page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => name.includes('/v1/rows/data/')).length)
+
+  await row(20).getByText('deploy').waitFor()
+  await row(7).getByText(/Deleted by .*deploy/).waitFor()
+  await button(page, 'Show changed keys').waitFor()
+  equal(await reads(), 0, 'reads before the user asks')
+
+  await button(page, 'Show changed keys').click()
+  await eventually(() => keysOf(20), 'added url changed password removed host', 'the newest version')
+  equal(await reads(), 11, 'reads for ten versions')
+  equal(await keysOf(8), 'Unknown: version 7 is deleted', 'after a deleted version')
+  equal(await keysOf(6), 'Unknown: version 5 is destroyed', 'after a destroyed version')
+  equal(await keysOf(3), 'Unknown: version 2 is no longer kept', 'after a pruned version')
+  check(!(await page.content()).includes('hunter'), 'the history shows a value')
+
+  await tokenWith({ 'rows/metadata/*': ['read'] }, 'rows')
+  await button(page, 'Show the changes of version 10').click()
+  await row(10).getByText('Permission denied').waitFor()
+  await both(page, 'history-keys', { rules: true, fullPage: true })
+
+  await tokenWith({ 'rows/*': ['read'] }, 'rows')
+  await button(row(10), 'Try again').click()
+  await eventually(() => keysOf(10), 'changed password', 'after a retry')
+
+  await tab(page, 'Data')
+  await button(page, 'Show url').waitFor()
+  equal(await button(page, 'Edit url').count(), 0, 'edit buttons of a reader')
+})
