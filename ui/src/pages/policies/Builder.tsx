@@ -1,4 +1,6 @@
 import { Button, Check, Note, TextField } from '../../kit'
+import type { Hint } from './kvPaths'
+import { useKvHints } from './PathHints'
 import { addRule, type Rule, removeRule, rules, setCapabilities, setPath } from './rules'
 
 const known = ['create', 'read', 'update', 'patch', 'delete', 'list', 'recover', 'sudo', 'deny']
@@ -6,6 +8,7 @@ const known = ['create', 'read', 'update', 'patch', 'delete', 'list', 'recover',
 /** The rules of a policy as a form, beside its text, which it changes and follows. */
 export function Builder({ text, onChange, paths }: { text: string; onChange: (text: string) => void; paths: { path: string }[] }) {
   const found = rules(text)
+  const hints = useKvHints(text)
   if (!found) return <Note>This policy cannot be shown as a form. Edit it as text.</Note>
   return (
     <section className="stack rules" aria-label="Rules">
@@ -16,7 +19,7 @@ export function Builder({ text, onChange, paths }: { text: string; onChange: (te
       </datalist>
       {found.map((rule, i) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a rule is its place in the text; its path changes as it is typed
-        <One key={i} number={i + 1} rule={rule} text={text} onChange={onChange} />
+        <One key={i} number={i + 1} rule={rule} hint={hints.find((hint) => hint.rule.from === rule.from)} text={text} onChange={onChange} />
       ))}
       <div>
         <Button small icon="plus" onPress={() => onChange(addRule(text))}>
@@ -27,7 +30,7 @@ export function Builder({ text, onChange, paths }: { text: string; onChange: (te
   )
 }
 
-function One({ number, rule, text, onChange }: { number: number; rule: Rule; text: string; onChange: (text: string) => void }) {
+function One({ number, rule, hint, text, onChange }: { number: number; rule: Rule; hint?: Hint; text: string; onChange: (text: string) => void }) {
   const has = (c: string) => rule.capabilities.includes(c)
   const all = [...known, ...rule.capabilities.filter((c) => !known.includes(c))]
   const turn = (c: string, on: boolean) =>
@@ -56,6 +59,7 @@ function One({ number, rule, text, onChange }: { number: number; rule: Rule; tex
           </Check>
         ))}
       </div>
+      {!!hint?.ineffective.length && <Note kind="warn">No effect on this path: {hint.ineffective.join(', ')}.</Note>}
       {rule.more && <p className="small muted">This rule has settings that this form cannot show. They appear only in the text of the policy.</p>}
     </fieldset>
   )

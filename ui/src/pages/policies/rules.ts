@@ -109,7 +109,7 @@ export function setCapabilities(text: string, rule: Rule, capabilities: string[]
 export const removeRule = (text: string, rule: Rule) =>
   splice(text, { from: rule.from, to: rule.to + (/^[ \t]*\n?\n?/.exec(text.slice(rule.to))?.[0].length ?? 0) }, '')
 
-export function addRule(text: string, path = ''): string {
+export function addRule(text: string, path = '', capabilities = ['read']): string {
   const above = text.trim() === '' ? '' : `${text.replace(/\s*$/, '')}\n\n`
-  return `${above}path ${quote(path)} {\n  capabilities = ["read"]\n}\n`
+  return `${above}path ${quote(path)} {\n  capabilities = [${capabilities.map(quote).join(', ')}]\n}\n`
 }
