@@ -15,6 +15,7 @@ import * as engines from './engines.mjs'
 import * as fieldErrors from './field-errors.mjs'
 import * as firstDay from './firstDay.mjs'
 import * as founding from './founding.mjs'
+import * as grant from './grant.mjs'
 import * as hard from './hard.mjs'
 import * as health from './health.mjs'
 import * as kubernetes from './kubernetes.mjs'
@@ -261,6 +262,10 @@ const parts = {
     ['a row keeps its input', values.keepInput],
     ['edit a row without versions', values.editUnversioned],
     ['authors and changed keys', values.history],
+    ['give access: a folder', grant.folder],
+    ['give access: other rules and writers', grant.guards],
+    ['give access: with few rights, in a namespace', grant.fewRights],
+    ['list on a data path', grant.listing],
   ],
 }
 

@@ -7,6 +7,7 @@ import { Loading, Select } from '../../kit'
 import { Explanation } from '../../kit/Explanation'
 import { Card } from '../../kit/parts'
 import { WhoHasAccess } from '../access/WhoHasAccess'
+import { GiveAccess } from '../grant/GiveAccess'
 import { at, type Kv } from './kv'
 
 const whoPath = 'sys/access/who'
@@ -43,8 +44,9 @@ export function AccessTab({ kv, path }: { kv: Kv; path: string }) {
   if (isPending || !query) return <Loading />
   return (
     <div className="stack">
-      <div className="row">
+      <div className="spread" style={{ alignItems: 'flex-end' }}>
         <Select label="Capability" value={selected} onChange={select} options={Object.keys(queries).map((value) => ({ value, label: value }))} />
+        <GiveAccess kv={kv} path={path} />
       </div>
       {allows(granted?.[whoPath], 'read', 'sudo') ? (
         <WhoHasAccess query={query} />

@@ -6,6 +6,7 @@ import { useMay } from '../../api/queries'
 import { Button, Empty, Icon, Loading, Menu, PageHead, Problem } from '../../kit'
 import { Card } from '../../kit/parts'
 import { WhyDenied } from '../../kit/WhyDenied'
+import { GiveAccess } from '../grant/GiveAccess'
 import { UsableList } from '../usable/UsableList'
 import { useUsable } from '../usable/usable'
 import { Crumbs } from './Crumbs'
@@ -77,6 +78,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
             Compare
           </Link>
         )}
+        <GiveAccess kv={kv} path={folder} />
         {mayCreate && (
           <Link className="button primary" to="/secrets/$mount/create/$" params={{ mount: kv.mount, _splat: folder }} data-create>
             <Icon name="plus" />

@@ -1,0 +1,119 @@
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+import { reportOptions } from '../../api/access'
+import { useGrants } from '../../api/useGrants'
+import { capital, Loading, Note, Segments, Select, TextField } from '../../kit'
+import type { Guard } from '../../kit/guard'
+import { ActForm, Snippet } from '../../kit/parts'
+import { predictEffect } from './effect'
+import { type Grantee, type GrantPolicy, giveAccess, granteePath, policyPath } from './grants'
+import { fullPath, isFolder, type Level, levels, newPolicyName, policyText, type Target } from './policy'
+
+const maxOptions = 300
+
+interface Props {
+  target: Target
+  grantees: Grantee[]
+  policies: GrantPolicy[]
+  onGive: (grantee: Grantee, level: Level, write: () => Promise<void>) => Promise<void>
+}
+
+export function GrantForm({ target, grantees, policies, onGive }: Props) {
+  const [grantee, setGrantee] = useState<Grantee>()
+  const [level, setLevel] = useState<Level>('viewer')
+
+  const path = fullPath(target)
+  const intact = policies.filter((policy) => !policy.modified)
+  const existing = intact.find((policy) => policy.level === level)?.name
+  const name = useMemo(() => existing ?? newPolicyName(path, level), [existing, path, level])
+  const policy = { name, text: policyText(target, level), isNew: !existing }
+
+  const written = grantee ? [granteePath(grantee), ...(existing ? [] : [policyPath(name)])] : []
+  const may = useGrants('', [policyPath(name), ...written])
+  const forbidden = may && written.find((apiPath) => !may(apiPath, 'read') || !may(apiPath, 'update'))
+
+  const { data: effect } = useQuery({
+    ...reportOptions,
+    queryKey: ['grants', target, 'effect', grantee, level],
+    queryFn: (context) => grantee && predictEffect(target, grantee, level, context),
+    enabled: !!grantee,
+  })
+  const conflicts =
+    effect?.conflicts.map((text) => (
+      <p key={text} className="break">
+        {text}
+      </p>
+    )) ?? []
+
+  async function submit(guard: Guard) {
+    if (!grantee) return
+    if (conflicts.length > 0) {
+      await guard.confirm({ title: 'Give access despite other rules?', text: <div className="stack-s">{conflicts}</div>, action: 'Give access anyway' })
+    }
+
+    const replaced = intact.map((other) => other.name)
+    await onGive(grantee, level, () => giveAccess(grantee, policy, replaced))
+    setGrantee(undefined)
+  }
+
+  if (grantees.length === 0) return <Note>There are no people or groups yet. Add a person first.</Note>
+  return (
+    <ActForm action="Give access" onSubmit={submit} disabled={!effect || !may || !!forbidden}>
+      <div className="stack-s">
+        <div className="grant-choice">
+          <GranteeField all={grantees} value={grantee} onChange={setGrantee} />
+          <Segments label="Level" value={level} onChange={setLevel} options={levels.map((value) => ({ value, label: capital(value) }))} />
+        </div>
+        <p className="small muted">{describeLevel(target, level)}</p>
+      </div>
+      {grantee && (
+        <div className="stack-s">
+          <p className="break">
+            {existing ? 'Assigns the existing policy' : 'Creates and assigns the policy'} <code>{name}</code>
+          </p>
+          <Snippet title="Policy" text={policy.text} plain />
+          <p className="small muted">If Git or Terraform manages this {grantee.of === 'group' ? 'group' : 'person'}, its next sync may undo the change.</p>
+          {!effect && <Loading what="Checking other policies" />}
+          {conflicts.length > 0 && <Note kind="warn">{conflicts}</Note>}
+          {!!effect?.unchecked.length && <Note>This policy overrides wider rules, even a deny. Not checked: {effect.unchecked.join(', ')}.</Note>}
+          {forbidden && (
+            <Note kind="warn">
+              <p className="break">
+                You need read and update on <code>{forbidden}</code>.
+              </p>
+            </Note>
+          )}
+        </div>
+      )}
+    </ActForm>
+  )
+}
+
+function describeLevel(target: Target, level: Level) {
+  const what = isFolder(target) ? 'secrets in this folder and its subfolders' : 'this secret'
+  if (level === 'viewer') return `Can read ${what}.`
+  return target.kv.v2 ? `Can read, write, delete and undelete ${what}. Cannot destroy versions.` : `Can read and write ${what}. Cannot delete.`
+}
+
+function GranteeField({ all, value, onChange }: { all: Grantee[]; value?: Grantee; onChange: (grantee?: Grantee) => void }) {
+  const [filter, setFilter] = useState('')
+  const matches = all.filter((grantee) => grantee.label.toLowerCase().includes(filter.trim().toLowerCase()))
+  const shown = matches.slice(0, maxOptions)
+  if (value && !shown.some((grantee) => grantee.id === value.id)) shown.unshift(value)
+  const prompt = matches.length > maxOptions ? `Choose one of the first ${maxOptions}…` : 'Choose…'
+
+  return (
+    <div className="stack-s">
+      {all.length > maxOptions && (
+        <TextField label="Filter by name" value={filter} onChange={setFilter} onKeyDown={(e) => e.key === 'Enter' && e.preventDefault()} />
+      )}
+      <Select
+        label="Person or group"
+        value={value?.id ?? ''}
+        onChange={(id) => onChange(all.find((grantee) => grantee.id === id))}
+        options={[{ value: '', label: prompt }, ...shown.map(({ id, label }) => ({ value: id, label }))]}
+        autoFocus
+      />
+    </div>
+  )
+}

@@ -1,0 +1,88 @@
+import { isListing, kvCapabilities, type Section, sectionCapabilities } from '../policies/kvPaths'
+import type { Kv } from '../secrets/kv'
+
+export const levels = ['viewer', 'editor'] as const
+export type Level = (typeof levels)[number]
+
+/** A secret, or a folder if `path` is empty or ends in a slash. */
+export interface Target {
+  kv: Kv
+  path: string
+}
+
+export interface GrantRule {
+  path: string
+  capabilities: string[]
+  /** The capabilities that would have an effect on this path. */
+  supported: string[]
+}
+
+export const fullPath = ({ kv, path }: Target) => kv.mount + path
+export const isFolder = (target: Target) => fullPath(target).endsWith('/')
+
+/** The part of the path that a policy would not take literally. Policies have no way to escape it. */
+export const specialPart = (target: Target) => /\*|(?<=^|\/)\+(?=\/|$)|\{\{|\}\}|\$\{|\p{Cc}/u.exec(fullPath(target))?.[0]
+
+// Existing grants are recognized by their text. After any change to it, they show as modified.
+
+const viewerSections: [Section, string[]][] = [
+  ['data', ['read']],
+  ['metadata', ['read', 'list', 'scan']],
+  ['subkeys', ['read']],
+]
+
+// An editor cannot write metadata, because lowering max_versions destroys versions.
+const editorSections: [Section, string[]][] = [
+  ['data', ['create', 'read', 'update', 'patch', 'delete']],
+  ['metadata', ['read', 'list', 'scan']],
+  ['subkeys', ['read']],
+  ['delete', ['update']],
+  ['undelete', ['update']],
+]
+
+export function grantRules(target: Target, level: Level): GrantRule[] {
+  if (specialPart(target)) throw new Error(`A policy cannot name exactly ${fullPath(target)}.`)
+
+  const folder = isFolder(target)
+  const rule = (section: string, capabilities: string[], supported: string[]) => ({
+    path: target.kv.mount + section + target.path + (folder ? '*' : ''),
+    capabilities: capabilities.filter((capability) => folder || !isListing(capability)),
+    supported,
+  })
+
+  if (!target.kv.v2) {
+    // An editor cannot delete, because that is permanent in version 1.
+    const capabilities = level === 'editor' ? ['create', 'read', 'update'] : ['read']
+    return [rule('', [...capabilities, 'list', 'scan'], kvCapabilities)]
+  }
+
+  const sections = level === 'editor' ? editorSections : viewerSections
+  return sections.map(([section, capabilities]) => rule(`${section}/`, capabilities, sectionCapabilities[section]))
+}
+
+export function policyText(target: Target, level: Level) {
+  const header = `# Created by "Give access": ${level} of ${JSON.stringify(fullPath(target))}`
+  const lines = grantRules(target, level).map(({ path, capabilities }) => `path ${JSON.stringify(path)} { capabilities = ["${capabilities.join('", "')}"] }`)
+  return `${[header, ...lines].join('\n')}\n`
+}
+
+function namePrefix(path: string, level: Level) {
+  const words =
+    path
+      .toLowerCase()
+      .slice(0, 80)
+      .match(/[a-z0-9]+/g) ?? []
+  return [level, ...words].join('-')
+}
+
+/** The suffix is random, so that no role, token or manifest can claim the name before the policy exists. */
+export function newPolicyName(path: string, level: Level) {
+  const suffix = Array.from(crypto.getRandomValues(new Uint8Array(5)), (byte) => byte.toString(16).padStart(2, '0'))
+  return `${namePrefix(path, level)}-${suffix.join('')}`
+}
+
+/** The level that a policy's name suggests. Only its text proves it. */
+export function levelInName(target: Target, name: string) {
+  const prefix = /^(.*)-[0-9a-f]{10}$/.exec(name)?.[1]
+  return levels.find((level) => prefix === namePrefix(fullPath(target), level))
+}
