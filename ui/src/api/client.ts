@@ -1,4 +1,5 @@
 import type { Answer, Engine, Formed, Known, Sent, Written } from './answers'
+import { browserHeader, browserId } from './browserId'
 import { hear } from './clock'
 import { ApiError } from './errors'
 import type { Envelope as Around, Keys } from './generated'
@@ -41,7 +42,7 @@ async function send(method: string, path: string, options: Options): Promise<Res
   if (/(^|\/)\.\.?(\/|$)/.test(path)) throw new ApiError(400, [`${path} is not a valid path: it contains “.” or “..”.`], path)
   const query = new URLSearchParams()
   for (const [name, value] of Object.entries(options.query ?? {})) if (value !== undefined) query.set(name, String(value))
-  const headers: Record<string, string> = { 'X-Vault-Request': 'true', ...options.headers }
+  const headers: Record<string, string> = { 'X-Vault-Request': 'true', [browserHeader]: browserId(), ...options.headers }
   const token = options.token ?? session.token()
   if (token) headers['X-Vault-Token'] = token
   const namespace = options.namespace ?? session.namespace()
