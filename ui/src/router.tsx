@@ -104,6 +104,7 @@ const pages = [
   page('/recover/$mount/list/$', () => import('./pages/recover/Folder')),
   page('/recover/$mount/show/$', () => import('./pages/recover/Item')),
   page('/kubernetes', () => import('./pages/kubernetes/Kubernetes')),
+  page('/secrets/$mount/readers/$', () => import('./pages/audit/Readers')),
   page('/audit', () => import('./pages/audit/Audit')),
 ] as const
 

@@ -37,8 +37,11 @@ export async function namespaces() {
   let page
   for (const ns of ['audited/', '']) {
     page = await enter(keys.root, `/vault/secrets/secret/kv/pay/details${ns && '?namespace=audited'}`)
+    await page.getByRole('button', { name: 'Show a', exact: true }).waitFor()
     await page.getByRole('button', { name: 'More about this secret' }).click()
     await page.getByRole('menuitem', { name: 'Who read this?' }).click()
+    await page.getByText('Found 1 read by 1 reader').waitFor()
+    await page.getByRole('link', { name: 'Raw records' }).click()
     const paths = page.getByRole('region', { name: 'Audit records' }).locator('tbody tr').getByRole('button')
     await eventually(async () => [...new Set(await paths.allInnerTexts())], [`${ns}secret/data/pay`], 'the paths')
     await page.getByText('Rotated files are not searched').first().waitFor()

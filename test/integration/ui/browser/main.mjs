@@ -31,6 +31,7 @@ import * as overwrite from './overwrite.mjs'
 import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
+import * as readers from './readers.mjs'
 import * as recover from './recover.mjs'
 import * as scheduled from './scheduled.mjs'
 import * as reports from './reports.mjs'
@@ -266,6 +267,9 @@ const parts = {
     ['give access: other rules and writers', grant.guards],
     ['give access: with few rights, in a namespace', grant.fewRights],
     ['list on a data path', grant.listing],
+    ['readers: one row each', readers.oneRowEach],
+    ['readers: in a namespace, and incomplete', readers.inNamespace],
+    ['audit log: hides only my browsing', readers.hidesBrowsing],
   ],
 }
 

@@ -221,6 +221,8 @@ export async function started() {
   await page.getByRole('link', { name: 'secret/seen' }).click()
   await page.getByRole('button', { name: 'More about this secret' }).click()
   await page.getByRole('menuitem', { name: 'Who read this?' }).click()
+  await page.getByRole('region', { name: 'Readers' }).waitFor()
+  await page.getByRole('link', { name: 'Raw records' }).click()
   await page.getByRole('table').getByText('secret/data/seen').first().waitFor()
 }
 

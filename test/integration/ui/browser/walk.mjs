@@ -11,8 +11,8 @@ const routeOf = (path) => routes.find((route) => route === path) ?? routes.find(
 
 /** No link leads to these in this cluster. */
 const unlinked = ['/account', '/passkeys']
-/** These need a loaded snapshot or a bucket. recover.mjs and backup.mjs check them. */
-const elsewhere = ['/recover/$mount/list/$', '/recover/$mount/show/$', '/cluster/bucket/$name']
+/** These need a loaded snapshot or a bucket, or open from a menu. recover.mjs, backup.mjs and readers.mjs check them. */
+const elsewhere = ['/recover/$mount/list/$', '/recover/$mount/show/$', '/cluster/bucket/$name', '/secrets/$mount/readers/$']
 
 /** URLs that differ only in the name of a record show the same page, so one of them is enough. */
 function kindOf(href) {

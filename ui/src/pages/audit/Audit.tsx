@@ -1,8 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useMay, useNamespace } from '../../api/queries'
-import { Empty, Loading, PageHead } from '../../kit'
+import { Loading, PageHead } from '../../kit'
 import { Tabs } from '../../kit/parts'
 import { useLinkedTab } from '../../kit/useLinkedTab'
 import { devices } from './audit'
@@ -10,6 +9,7 @@ import { Devices } from './Devices'
 import { Hash } from './Hash'
 import { Headers } from './Headers'
 import { Log } from './Log'
+import { NoLog } from './NoLog'
 import './audit.css'
 
 /** Who asked for what, and where that is written down. */
@@ -55,19 +55,6 @@ export default function Audit() {
           },
         ]}
       />
-    </div>
-  )
-}
-
-function NoLog() {
-  return (
-    <div className="card">
-      <Empty icon="list" title="No audit log yet">
-        <p>This page searches the log that a file audit device writes.</p>
-        <Link className="button primary" to="/audit" search={{ tab: 'devices' }}>
-          Go to devices
-        </Link>
-      </Empty>
     </div>
   )
 }

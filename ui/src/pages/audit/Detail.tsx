@@ -1,21 +1,22 @@
 import { Badge, Button, CopyButton, Dialog } from '../../kit'
 import { Facts, Snippet } from '../../kit/parts'
-import { EntityName } from '../identity/EntityName'
+import { When } from '../../kit/When'
 import type { AuditRecord } from './audit'
+import { Caller } from './Caller'
 
 const json = (v: unknown) => JSON.stringify(v, null, 2)
 
 /** One record, whole. */
-export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord; onClose: () => void; onRequest: (id: string) => void }) {
+export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord; onClose: () => void; onRequest?: (id: string) => void }) {
   const { auth, request: q } = r
   return (
     <Dialog title={`${q.operation} ${q.path}`} onClose={onClose} wide>
       <Facts
         of={[
-          ['Time', r.time],
+          ['Time', <When at={r.time} />],
           ['Record', r.type === 'response' ? 'response' : 'request'],
           ['Error', r.error && <span className="break">{r.error.trim()}</span>],
-          ['Who', auth?.display_name],
+          ['Who', <Caller of={r} />],
           [
             'Policies',
             auth?.policies && (
@@ -26,14 +27,7 @@ export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord;
               </span>
             ),
           ],
-          [
-            'Entity',
-            auth?.entity_id && (
-              <>
-                <EntityName id={auth.entity_id} /> <code>{auth.entity_id}</code>
-              </>
-            ),
-          ],
+          ['Entity', auth?.entity_id && <code className="break">{auth.entity_id}</code>],
           [
             'Metadata',
             auth?.metadata &&
@@ -66,7 +60,7 @@ export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord;
         </div>
       </details>
       <div className="buttons">
-        <Button onPress={() => onRequest(q.id)}>Show request and response</Button>
+        {onRequest && <Button onPress={() => onRequest(q.id)}>Show request and response</Button>}
         <Button look="primary" onPress={onClose}>
           Close
         </Button>

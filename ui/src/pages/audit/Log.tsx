@@ -1,50 +1,57 @@
-import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
+import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
-import { now } from '../../api/clock'
 import { mounts, useNamespace } from '../../api/queries'
 import { Badge, Button, Check, Empty, Loading, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
-import { type AuditRecord, devices, type Filter, logged, noFilter, type Page, search } from './audit'
+import { When } from '../../kit/When'
+import { type AuditRecord, devices, type Filter, lacksDevice, logged, noFilter, type Page, periods, search, since } from './audit'
+import { withoutBrowsing } from './browsing'
+import { Caller } from './Caller'
+import { Incomplete, LogStarts, missingNodes } from './Coverage'
+import { callerFilter } from './callerFilter'
 import { Detail } from './Detail'
+import { foundNothing } from './reads'
+import { useViewer } from './useViewer'
 
-const spans: { value: string; label: string }[] = [
-  { value: '900', label: 'Last 15 minutes' },
-  { value: '3600', label: 'Last hour' },
-  { value: '86400', label: 'Last day' },
-  { value: '604800', label: 'Last week' },
-  { value: '', label: 'All' },
-  { value: 'own', label: 'Custom…' },
-]
+const spans = [...periods, { value: 'own', label: 'Custom…' }]
 const operations = ['create', 'read', 'update', 'patch', 'delete', 'list', 'scan']
-const time = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
-const day = new Intl.DateTimeFormat('en-GB', { day: '2-digit', month: 'short' })
 // What the browser's field means is local time; the API takes UTC.
 const utc = (local: string) => local && new Date(local).toISOString()
 /** The path that a link to this page asks for. */
 const asked = () => new URLSearchParams(location.search).get('path') ?? ''
+const askedPeriod = () => periods.find((p) => p.value === new URLSearchParams(location.search).get('period'))?.value ?? '3600'
 const idOf = (r: AuditRecord) => r.request.id + r.type
-// What consoles, this one too, ask all the time to know what to offer.
-const isChecking = (path: string) => /^(sys\/(internal\/|capabilities-self$|ha-status$|leader$)|auth\/token\/lookup-self$)/.test(path)
 
 /** The audit logs of all nodes. `fallback` replaces the page if no node has a file device. */
 export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (text: string) => void; fallback?: ReactNode }) {
+  const client = useQueryClient()
+  const [span, setSpan] = useState(askedPeriod)
   const [filter, setFilter] = useState<Filter>(() => ({
     ...noFilter,
-    from: since(3600),
+    from: span && since(Number(span)),
     path: asked(),
     exact: new URLSearchParams(location.search).has('exact'),
   }))
-  const [span, setSpan] = useState('3600')
   const [typed, setTyped] = useState(() => ({ path: asked(), name: '' }))
   const [live, setLive] = useState<{ from: string }>()
   const [open, setOpen] = useState<AuditRecord>()
   const [quiet, setQuiet] = useState(true)
   const { data: all = [] } = useQuery({ ...devices, enabled: useNamespace() === '' })
   const { data: mounted } = useQuery(mounts)
+
+  const viewer = useViewer()
+  const hidesBrowsing = quiet && !filter.request
+  const visible = (records: AuditRecord[]) => (hidesBrowsing ? withoutBrowsing(records, viewer.data) : records)
+  const searchPage = async (f: Filter, cursor: string, signal: AbortSignal) => {
+    const name = await client.fetchQuery({ queryKey: ['identity', 'caller', f.name], queryFn: () => callerFilter(client, f.name), staleTime: 60_000 })
+    return search({ ...f, name }, cursor, { signal, isEnough: (records) => visible(records).length >= 50 })
+  }
+
   const found = useInfiniteQuery({
     queryKey: ['audit', 'search', filter],
+    enabled: viewer.isFetched,
     initialPageParam: '',
-    queryFn: ({ pageParam, signal }) => search(filter, pageParam, signal),
+    queryFn: ({ pageParam, signal }) => searchPage(filter, pageParam, signal),
     getNextPageParam: (last) => last.next || undefined,
     staleTime: Infinity,
   })
@@ -52,7 +59,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     queryKey: ['audit', 'tail', filter, live?.from],
     enabled: !!live,
     refetchInterval: 2000,
-    queryFn: ({ signal }) => search({ ...filter, from: live?.from ?? '', to: '' }, '', signal),
+    queryFn: ({ signal }) => searchPage({ ...filter, from: live?.from ?? '', to: '' }, '', signal),
   })
   const set = (change: Partial<Filter>) => setFilter((f) => ({ ...f, ...change }))
   const pages = found.data?.pages ?? []
@@ -61,7 +68,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     pages.flatMap((p) => p.records),
   )
   const held = holds ? records.filter((r) => JSON.stringify(r).includes(holds)) : records
-  const shown = quiet && !filter.path && !filter.request ? held.filter((r) => !isChecking(r.request.path)) : held
+  const shown = visible(held)
   const chooseSpan = (value: string) => {
     setSpan(value)
     if (value !== 'own') set({ from: value && since(Number(value)), to: '' })
@@ -72,7 +79,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     void found.refetch() // for the records since the last search
   }
   const allPages = live && tail.data ? [...pages, tail.data] : pages
-  if (fallback && found.error?.message.includes('no file audit device')) return fallback
+  if (fallback && lacksDevice(found.error)) return fallback
   return (
     <div className="stack">
       <form
@@ -140,9 +147,11 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             <Check checked={!!live} onChange={(on) => (on ? follow() : setLive(undefined))}>
               Live
             </Check>
-            <Check checked={quiet} onChange={setQuiet}>
-              Hide requests made by this UI
-            </Check>
+            {!filter.request && (
+              <Check checked={quiet} onChange={setQuiet}>
+                Hide my browsing
+              </Check>
+            )}
           </div>
           <div className="row">
             {filter.exact && (
@@ -160,8 +169,9 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             </Button>
           </div>
         </div>
+        {hidesBrowsing && <p className="small muted">Your lists and lookups from this browser are hidden. Reads of secrets, changes and errors always show.</p>}
       </form>
-      <Incomplete pages={allPages} />
+      <Incomplete reasons={missingNodes(allPages)} />
       <LogStarts pages={allPages} />
       {live && tail.data?.next && (
         <Note kind="warn">
@@ -195,15 +205,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             rows={shown}
             id={idOf}
             columns={[
-              {
-                head: 'Time',
-                cell: (r) => (
-                  <time className="mono small nowrap" dateTime={r.time} title={r.time}>
-                    {time.format(Date.parse(r.time))}
-                    <span className="muted"> {day.format(Date.parse(r.time))}</span>
-                  </time>
-                ),
-              },
+              { head: 'Time', cell: (r) => <When at={r.time} /> },
               { head: 'Operation', cell: (r) => <Badge kind={r.request.operation === 'delete' ? 'warn' : undefined}>{r.request.operation}</Badge> },
               {
                 head: 'Path',
@@ -218,14 +220,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
               {
                 head: 'Who',
                 cell: (r) => (
-                  <span className="break">{r.auth?.display_name || r.response?.auth?.display_name || <span className="muted">Unauthenticated</span>}</span>
+                  <span className="break">
+                    <Caller of={r} />
+                  </span>
                 ),
               },
-              {
-                head: 'Outcome',
-                cell: (r) =>
-                  r.error ? <Badge kind="bad">{short(r.error)}</Badge> : r.type === 'request' ? <Badge>request</Badge> : <Badge kind="good">success</Badge>,
-              },
+              { head: 'Outcome', cell: (r) => <Outcome of={r} /> },
             ]}
             empty={
               <Empty icon="list" title={pages[0]?.searched_nodes.length ? 'No records match' : 'No node could be searched'}>
@@ -272,34 +272,14 @@ function Sources({ pages }: { pages: Page[] }) {
   )
 }
 
-function Incomplete({ pages }: { pages: Page[] }) {
-  const messages = [...new Set(pages.flatMap((p) => p.missing_nodes.map((n) => n.message)))]
-  if (messages.length === 0) return null
-  return (
-    <Note kind="warn">
-      <div role="status">
-        <strong>These results are incomplete.</strong>
-        {messages.map((message) => (
-          <div key={message}>{message}</div>
-        ))}
-      </div>
-    </Note>
-  )
+function Outcome({ of: record }: { of: AuditRecord }) {
+  if (record.error) return <Badge kind="bad">{short(record.error)}</Badge>
+  if (record.type === 'request') return <Badge>request</Badge>
+
+  const isKvRead = record.request.mount_type === 'kv' && record.request.operation === 'read'
+  return isKvRead && foundNothing(record) ? <Badge>not found</Badge> : <Badge kind="good">success</Badge>
 }
 
-function LogStarts({ pages }: { pages: Page[] }) {
-  const latest = new Map(pages.flatMap((p) => p.log_starts.map((n) => [n.node_id, n.message] as const)))
-  if (latest.size === 0) return null
-  return (
-    <Note>
-      {[...latest].map(([id, message]) => (
-        <div key={id}>{message}</div>
-      ))}
-    </Note>
-  )
-}
-
-const since = (s: number) => new Date(now() - s * 1000).toISOString()
 const short = (error: string) => (/permission denied/.test(error) ? 'denied' : /invalid token/.test(error) ? 'invalid token' : 'failed')
 
 function merge(newer: AuditRecord[], older: AuditRecord[]) {

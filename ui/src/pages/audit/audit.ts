@@ -1,14 +1,27 @@
 import { queryOptions } from '@tanstack/react-query'
 import { read } from '../../api/client'
+import { now } from '../../api/clock'
 import type { AuditPage, SysAuditDevice } from '../../api/generated'
 import type { Mounts } from '../../api/queries'
+
+interface Auth {
+  display_name?: string
+  policies?: string[]
+  token_policies?: string[]
+  entity_id?: string
+  accessor?: string
+  metadata?: Record<string, string>
+  token_type?: string
+  token_ttl?: number
+  token_issue_time?: string
+}
 
 /** A record of the audit log, the parts that are shown; docs/format/audit.md has them all. */
 export interface AuditRecord {
   time: string
   type: 'request' | 'response'
   error?: string
-  auth?: { display_name?: string; policies?: string[]; entity_id?: string; accessor?: string; metadata?: Record<string, string>; token_type?: string }
+  auth?: Auth
   request: {
     id: string
     operation: string
@@ -18,13 +31,22 @@ export interface AuditRecord {
     mount_point?: string
     remote_address?: string
     remote_port?: number
-    data?: unknown
+    caller_origin?: 'inside' | 'outside'
+    snapshot_id?: string
+    recover_source_path?: string
+    data?: Record<string, unknown>
     headers?: Record<string, string[]>
     client_token?: string
     client_token_accessor?: string
     wrap_ttl?: number
   }
-  response?: { data?: unknown; auth?: { display_name?: string }; secret?: { lease_id: string }; warnings?: string[]; wrap_info?: unknown }
+  response?: {
+    data?: { [field: string]: unknown; metadata?: { version?: unknown } | null }
+    auth?: Auth
+    secret?: { lease_id: string }
+    warnings?: string[]
+    wrap_info?: { token?: string }
+  }
 }
 
 export type Page = Omit<AuditPage, 'records'> & { records: AuditRecord[] }
@@ -52,8 +74,18 @@ export function logged(path: string, secret: Mounts['secret'] = {}): string {
   return !mount || !rest || /^(data|metadata|delete|undelete|destroy|subkeys|config)(\/|$)/.test(rest) ? path : `${mount}data/${rest}`
 }
 
-const wanted = 100
-const rounds = 8 // a call of the server looks at a few MiB; a press of the button at no more than that many of them
+/** Values are seconds. */
+export const periods = [
+  { value: '900', label: 'Last 15 minutes' },
+  { value: '3600', label: 'Last hour' },
+  { value: '86400', label: 'Last day' },
+  { value: '604800', label: 'Last week' },
+  { value: '', label: 'All' },
+]
+
+export const since = (seconds: number) => new Date(now() - seconds * 1000).toISOString()
+
+export const lacksDevice = (error: Error | null) => !!error?.message.includes('no file audit device')
 
 const query = (f: Filter) => ({
   device: f.device || undefined,
@@ -75,8 +107,18 @@ const olderRelease = (node_id: string): Page['missing_nodes'][number] => ({
   message: `Only node ${node_id} was searched: it runs an older release, which does not ask the other nodes.`,
 })
 
-/** The records that match, the newest first, from `cursor` on: as many calls as it takes to have some. */
-export async function search(f: Filter, cursor: string, signal?: AbortSignal): Promise<Page> {
+interface SearchOptions {
+  signal: AbortSignal
+  namespace?: string
+  /** Records in one response. */
+  limit?: number
+  /** The maximum number of requests. Each scans a few MiB of every node's log. */
+  rounds?: number
+  isEnough: (records: AuditRecord[]) => boolean
+}
+
+/** The records that match, the newest first, from `cursor` on: as many calls as it takes to have enough. */
+export async function search(f: Filter, cursor: string, { signal, namespace, limit = 100, rounds = 8, isEnough }: SearchOptions): Promise<Page> {
   const all: Page = {
     device: '',
     node_id: '',
@@ -89,7 +131,7 @@ export async function search(f: Filter, cursor: string, signal?: AbortSignal): P
     log_starts: [],
   }
   for (let i = 0; i < rounds; i++) {
-    const { data } = await read('sys/internal/audit/search', { query: { ...query(f), limit: wanted, cursor: all.next || undefined }, signal })
+    const { data } = await read('sys/internal/audit/search', { query: { ...query(f), limit, cursor: all.next || undefined }, namespace, signal })
     all.device = data.device
     all.node_id = data.node_id
     all.records.push(...(data.records as AuditRecord[])) // the document says nothing of them: they are lines of a file
@@ -99,7 +141,7 @@ export async function search(f: Filter, cursor: string, signal?: AbortSignal): P
     all.next = data.next
     all.scanned_bytes += data.scanned_bytes
     all.skipped_lines += data.skipped_lines
-    if (all.next === '' || all.records.length >= wanted / 2) break
+    if (all.next === '' || isEnough(all.records)) break
   }
   return all
 }

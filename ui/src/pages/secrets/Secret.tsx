@@ -88,7 +88,13 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
     ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setAsk('share') }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
-      ? [{ label: 'Who read this?', icon: 'list' as const, run: () => void navigate({ href: `/audit?exact=true&path=${encodeURIComponent(paths.data)}` }) }]
+      ? [
+          {
+            label: 'Who read this?',
+            icon: 'list' as const,
+            run: () => void navigate({ to: '/secrets/$mount/readers/$', params: { mount: kv.mount, _splat: path } }),
+          },
+        ]
       : []),
     ...(mayRecover
       ? [

@@ -1,0 +1,112 @@
+import { useInfiniteQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useMemo, useState } from 'react'
+import { prefixFrom } from '../../api/namespace'
+import { useNamespace } from '../../api/queries'
+import { Button, counted, Empty, Loading, Note, PageHead, Problem, Select } from '../../kit'
+import { Reload } from '../../kit/report'
+import { exactTime } from '../../kit/When'
+import { at, useAddress } from '../secrets/kv'
+import { OtherEngine } from '../secrets/OtherEngine'
+import { lacksDevice, periods } from './audit'
+import { Incomplete, LogStarts, missingNodes } from './Coverage'
+import { NoLog } from './NoLog'
+import { ReaderTable } from './ReaderTable'
+import { exportPath, readSearch } from './readSearch'
+import { readersOf, successes } from './reads'
+import './audit.css'
+
+const week = '604800'
+
+/** Who read one secret, according to the audit log. */
+export default function Readers() {
+  const { kv, mount, path, error } = useAddress()
+  const [period, setPeriod] = useState(week)
+  if (error) return <Problem error={error} />
+  if (kv === undefined) return <Loading />
+  if (kv === null) return <OtherEngine mount={mount} />
+
+  return (
+    <div>
+      <PageHead
+        title="Who read this?"
+        about={
+          <Link className="mono break" to="/secrets/$mount/show/$" params={{ mount, _splat: path }}>
+            {mount + path}
+          </Link>
+        }
+      >
+        <Select label="Period" hideLabel value={period} onChange={setPeriod} options={periods} />
+        <Link className="button" to="/audit" search={{ exact: 'true', path: at.data(kv, path), period }}>
+          Raw records
+        </Link>
+      </PageHead>
+      <div className="stack">
+        {kv.own && <Note>Each token has its own cubbyhole. Other tokens read their own secret at this path, not yours.</Note>}
+        <Report path={at.data(kv, path)} period={period} />
+      </div>
+    </div>
+  )
+}
+
+function Report({ path, period }: { path: string; period: string }) {
+  const namespace = prefixFrom('', useNamespace())
+  const found = useInfiniteQuery(readSearch(path, period))
+  const { results, readers, exports } = useMemo(() => {
+    const results = found.data?.pages.flatMap((page) => page.results) ?? []
+    const records = results.flatMap((result) => result.records)
+    return { results, readers: readersOf(records, { namespace, path }), exports: successes(records.filter((r) => r.request.path === exportPath)) }
+  }, [found.data, namespace, path])
+
+  if (lacksDevice(found.error)) return <NoLog />
+  const problem = found.error && <Problem error={found.error} retry={() => void found.refetch()} />
+  const scope = found.data?.pages[0]
+  if (!scope) return problem ?? <Loading what="Searching" />
+
+  const gaps = missingNodes(results)
+  if (results.some((result) => result.skipped_lines > 0)) gaps.push('Damaged or oversized records were skipped.')
+  if (found.hasNextPage) gaps.push('The search stopped early, so older reads may be missing.')
+  const isPartial = gaps.length > 0 || results.some((result) => result.log_starts.length > 0)
+  const total = readers.reduce((sum, reader) => sum + reader.reads.length, 0)
+
+  return (
+    <>
+      {problem}
+      <Incomplete reasons={gaps}>
+        {found.hasNextPage && (
+          <Button small busy={found.isFetchingNextPage} onPress={() => void found.fetchNextPage()}>
+            Search further back
+          </Button>
+        )}
+      </Incomplete>
+      <LogStarts pages={results} />
+      {exports.length > 0 && (
+        <Note kind="warn">
+          The log also has{' '}
+          <Link to="/audit" search={{ exact: 'true', path: exportPath, period, namespace: undefined }}>
+            {counted(exports.length, 'request')} to export all data
+          </Link>
+          . An export contains every secret.
+        </Note>
+      )}
+      <div className="card">
+        <div className="card-head readers-head small muted">
+          <span role="status">
+            Found {counted(total, 'read')} by {counted(readers.length, 'reader')} {scope.from ? `since ${exactTime(scope.from)}` : 'in the current log files'}.
+            {isPartial && ' There may be more.'}
+          </span>
+          <Reload of={found} />
+        </div>
+        {readers.length > 0 ? (
+          <ReaderTable readers={readers} />
+        ) : (
+          <Empty icon="list" title={isPartial ? 'No reads in the part that was searched' : 'No reads were recorded in this period'} />
+        )}
+      </div>
+      <p className="small muted">
+        Reads of copies are not included, such as an agent’s cache, a Kubernetes Secret or an earlier path.
+        {scope.namespace !== '' && ' Only the root namespace can see exports, and who unwrapped a wrapped read.'}
+      </p>
+    </>
+  )
+}
