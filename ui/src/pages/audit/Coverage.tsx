@@ -1,7 +1,7 @@
 // What a search of the log left out.
 import type { ReactNode } from 'react'
 import { Note } from '../../kit'
-import { exactTime } from '../../kit/When'
+import { withTimes } from '../../kit/When'
 import type { Page } from './audit'
 
 export const missingNodes = (pages: Page[]) => [...new Set(pages.flatMap((p) => p.missing_nodes.map((n) => n.message)))]
@@ -30,7 +30,7 @@ export function LogStarts({ pages }: { pages: Page[] }) {
     <Note>
       <strong>The log covers only part of this period.</strong>
       {[...latest].map(([id, message]) => (
-        <div key={id}>{message.replace(/\d{4}-\d\d-\d\dT[\d:]{8}Z/, (time) => exactTime(time))}</div>
+        <div key={id}>{withTimes(message)}</div>
       ))}
     </Note>
   )

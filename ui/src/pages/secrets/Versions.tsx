@@ -3,7 +3,7 @@ import { useState } from 'react'
 import { allows, capabilities } from '../../api/queries'
 import { Badge, Button, Check, type Column, Confirm, Loading, Menu, type MenuEntry, Problem, Select, Table, toast } from '../../kit'
 import { When } from '../../kit/When'
-import { EntityName } from '../identity/EntityName'
+import { Actor } from '../identity/Actor'
 import { ChangedKeys } from './ChangedKeys'
 import { Diff } from './Diff'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
@@ -179,7 +179,7 @@ function Authors({ of: version }: { of: VersionInfo }) {
 
 function Author({ of: author }: { of: VersionInfo['created_by'] }) {
   if (!author) return <span className="muted">Not recorded</span>
-  return <EntityName id={author.entity_id}>{author.actor}</EntityName>
+  return <Actor entityId={author.entity_id} displayName={author.actor} />
 }
 
 function Compare({ kv, path, versions, onClose }: { kv: Kv; path: string; versions: number[]; onClose: () => void }) {
