@@ -56,7 +56,7 @@ function Input({ property: p, tall, ...props }: InputProps & { property: Propert
   if (p.type === 'array' && /(^|_)policies$/.test(field))
     return (
       <Suspense>
-        <PolicyField {...props} hint={`${hint} One per line.`} />
+        <PolicyField {...props} />
       </Suspense>
     )
   if (p.type === 'array') return <TextArea {...common} rows={2} hint={`${hint} One per line.`} code />

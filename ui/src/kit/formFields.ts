@@ -5,7 +5,8 @@ import { FieldError } from './wrong'
 export const formFields = (form: HTMLFormElement) =>
   [...form.querySelectorAll<HTMLElement>('[data-field]')].map((wrapper) => {
     const input = wrapper.querySelector<HTMLInputElement>('input, textarea, select')
-    return { name: wrapper.dataset.field ?? '', label: wrapper.dataset.label ?? '', value: input?.type === 'password' ? undefined : input?.value, input }
+    const value = wrapper.dataset.value ?? input?.value // chips are not in their input
+    return { name: wrapper.dataset.field ?? '', label: wrapper.dataset.label ?? '', value: input?.type === 'password' ? undefined : value, input }
   })
 
 /** Throws if an input violates its own constraints, such as `required`. */

@@ -9,6 +9,9 @@ export async function fill(page, values) {
   for (const [label, text] of Object.entries(values)) await field(page, label).fill(text)
 }
 
+/** The chips beside the input of a policy field. */
+export const chips = (input) => input.locator('..').locator('.badge').allTextContents()
+
 /** The value next to a label in a visible list of facts. */
 export const fact = (page, label) => page.locator(`dt:text-is("${label}") + dd`).filter({ visible: true })
 

@@ -1,6 +1,7 @@
 // Engines and auth methods that use another service: MariaDB, Redis, Kubernetes, OpenLDAP, and a stand-in for GitHub.
 import { request } from 'node:https'
 import { confirm } from './destroy.mjs'
+import { chips } from './forms.mjs'
 import { api, both, check, enter, equal, eventually, keys, narrowWindow, nodes, open, setting, tokenWith, until } from './lib.mjs'
 import { field, submit } from './records.mjs'
 
@@ -226,7 +227,7 @@ export async function githubMethod() {
     await fill(admin, { Name, Policies })
     await click(admin, 'button', 'Create')
     await heading(admin, Name)
-    await eventually(() => field(admin, 'Policies').inputValue(), Policies, `the policies of the ${one}`)
+    await eventually(() => chips(field(admin, 'Policies')), Policies.split(','), `the policies of the ${one}`)
     await both(admin, `github-${one}`)
     await click(admin, 'link', 'github/')
   }

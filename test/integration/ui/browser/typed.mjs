@@ -1,4 +1,5 @@
 // Nothing that was typed is lost: by a look at another tab, a token that ends, a sealed node or a save that failed.
+import { chips } from './forms.mjs'
 import { api, check, enter, equal, eventually, keys, nodes, signIn, until } from './lib.mjs'
 import { unseal } from './start.mjs'
 
@@ -10,12 +11,13 @@ async function across(page, fields) {
     await tab(f[0])
     if (f[3]) await f[3]()
     if (typeof f[2] === 'boolean') await field(f).setChecked(f[2])
-    else await field(f).fill(f[2])
+    else await field(f).fill(String(f[2]))
   }
   for (const name of await page.getByRole('tab').allInnerTexts()) await tab(name)
   for (const f of fields) {
     await tab(f[0])
     if (typeof f[2] === 'boolean') await eventually(() => field(f).isChecked(), f[2], `${f[1]} in ${f[0]}`)
+    else if (Array.isArray(f[2])) await eventually(() => chips(field(f)), f[2], `${f[1]} in ${f[0]}`)
     else await eventually(() => field(f).inputValue(), f[2], `${f[1]} in ${f[0]}`)
   }
 }
@@ -24,7 +26,7 @@ export async function tabs() {
   await across(await enter(keys.root, '/audit'), [['Log', 'Path starts with', 'secret/x'], ['Log', 'Errors only', true], ['Log', 'Contains', 'abc'], ['Hash of a value', 'Value', 'a value']])
   const page = await enter(keys.root, '/cluster')
   await across(page, [['Seal', 'Shares', '9', () => page.locator('.card', { hasText: 'New unseal keys' }).getByText('Start', { exact: true }).first().click()], ['Seal', 'Threshold', '6']])
-  await across(await enter(keys.root, '/tokens'), [['Look up', 'Accessor', 'acc'], ['Leases', 'Lease ID', 'auth/x'], ['Create a token', 'Policies', 'one\ntwo'], ['Create a token', 'TTL', '7m']])
+  await across(await enter(keys.root, '/tokens'), [['Look up', 'Accessor', 'acc'], ['Leases', 'Lease ID', 'auth/x'], ['Create a token', 'Policies', ['one', 'two']], ['Create a token', 'TTL', '7m']])
   await across(await enter(keys.root, '/policies'), [['Policies', /^Filter \d+ policies$/, 'def'], ['Test a token', 'Paths', 'secret/a']])
   await across(await enter(keys.root, '/identity'), [['Entities', /^Filter \d+ entities$/, 'ab'], ['Groups', /^Filter \d+ groups$/, 'cd']])
   await api('POST', 'sys/auth/typed', { type: 'jwt' })

@@ -4,6 +4,7 @@ import { isMissing } from '../../api/errors'
 import { mounts, type Need } from '../../api/queries'
 import { isAbsent } from '../../api/records'
 import type { Hints } from '../../api/schema'
+import { MappedPolicies } from './MappedPolicies'
 
 /** Something that a method keeps by name; `deleted` is what it means when one goes, if not that nobody logs in by it. */
 export interface Items {
@@ -50,7 +51,7 @@ const mapping = (one: string, nameHint: string, deleted: string): Items => ({
   many: `${one}s`,
   first: ['value'],
   needs: ['value'],
-  hints: { value: { title: 'Policies' } },
+  hints: { value: { title: 'Policies', input: MappedPolicies } },
   nameHint,
   deleted,
 })

@@ -1,7 +1,9 @@
 import { useState } from 'react'
 import { type Auth, write } from '../../api/client'
-import { Badge, CheckField, TextArea, TextField } from '../../kit'
+import { Badge, CheckField, TextField } from '../../kit'
+import PolicyField from '../../kit/PolicyField'
 import { ActForm, Facts, seconds } from '../../kit/parts'
+import { namesOf } from '../../kit/policyNames'
 import { SecretDialog } from '../../kit/SecretDialog'
 import { FieldError } from '../../kit/wrong'
 
@@ -19,7 +21,7 @@ export function Create() {
           if (!/^\d*$/.test(values.uses.trim())) throw new FieldError('num_uses', 'Number of uses must be a whole number.')
           const { auth } = await write('auth/token/create', {
             display_name: values.name || undefined,
-            policies: values.policies.split(/[\s,]+/).filter(Boolean),
+            policies: namesOf(values.policies),
             ttl: values.ttl || undefined,
             num_uses: Number(values.uses) || undefined,
             renewable,
@@ -31,14 +33,12 @@ export function Create() {
           The new token is a child of your token, so revoking your token also revokes the new token. Without “sudo”, you can grant only policies that you have.
         </p>
         <TextField label="Name" field="display_name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
-        <TextArea
+        <PolicyField
           label="Policies"
           field="policies"
-          hint="One per line. Leave empty to give the new token the same policies as your token."
+          hint="Leave empty to give the new token the same policies as your token."
           value={values.policies}
           onChange={set('policies')}
-          rows={2}
-          code
         />
         <TextField label="TTL" field="ttl" hint="For example 30m or 24h." value={values.ttl} onChange={set('ttl')} code />
         <TextField
