@@ -121,7 +121,7 @@ export async function passwords() {
 export async function tokens() {
   const ada = await login()
   const { auth } = await api('POST', 'auth/token/create', { policies: ['app'], ttl: '1h', display_name: 'batch-job' })
-  const page = await enter(keys.root, '/tokens')
+  const page = await enter(keys.root, '/tokens?tab=lookup')
   await page.getByLabel('Accessor').fill(auth.accessor)
   await page.getByRole('button', { name: 'Look up' }).click()
   await page.getByRole('heading', { name: 'token-batch-job' }).waitFor()

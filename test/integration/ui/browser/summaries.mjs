@@ -83,7 +83,7 @@ export async function tokens() {
   const create = async (_, i) => [(await api('POST', 'crowd/auth/token/create', { display_name: `job-${i}-x`, policies: [`team-${i}-x`], ttl: '1h' })).auth.accessor, i]
   const numbers = new Map(await Promise.all(Array.from({ length: 90 }, create)))
   const last = (await api('GET', 'crowd/auth/token/accessors?list=true')).data.keys.at(-1)
-  const page = await enter(keys.root, '/tokens?namespace=crowd')
+  const page = await enter(keys.root, '/tokens?tab=lookup&namespace=crowd')
   let running = 0, peak = 0, failing = last
   await page.route('**/v1/auth/token/lookup-accessor', async (route) => {
     if (route.request().postDataJSON().accessor === failing) return unavailable(route)

@@ -4,6 +4,7 @@ import { Badge, Button, type Column, capital, counted, Note, SearchField, Table,
 import { Loaded } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { Tags } from '../lists/Tags'
+import { TokenName } from './TokenName'
 import { policiesOf } from './tokens'
 import { type TokenRow, useTokenSearch } from './useTokenSearch'
 
@@ -15,8 +16,7 @@ const details: Column<TokenRow>[] = [
     cell: ({ token, owner }) =>
       token ? (
         <div className="break">
-          {owner ?? (token.display_name || token.path)}
-          {owner && <div className="small muted">{token.display_name}</div>}
+          <TokenName token={token} owner={owner} />
         </div>
       ) : (
         <Badge kind="warn">failed to load</Badge>

@@ -11,6 +11,7 @@ import { When } from '../../kit/When'
 import { EntityName } from '../identity/EntityName'
 import { Tags } from '../lists/Tags'
 import { Tester } from '../policies/Tester'
+import { TokenName } from './TokenName'
 import { policiesOf } from './tokens'
 
 /** What a token is, by itself or by its accessor: the accessor is no secret and allows nothing. */
@@ -74,7 +75,7 @@ export function LookUp({ given }: { given: string }) {
       {act.problem !== undefined && <Problem error={act.problem} />}
       {t && (
         <Card
-          title={t.display_name || 'Token'}
+          title={<TokenName token={t} />}
           actions={
             <>
               {mayRenew && t.renewable && (
@@ -111,6 +112,7 @@ export function LookUp({ given }: { given: string }) {
               ],
               ['Policies', <Tags values={policiesOf(t)} />],
               ['Issued by', <code className="break">{t.path}</code>],
+              ['Display name', t.entity_id && <code className="break">{t.display_name}</code>],
               ['Role', t.role],
               ['Type', t.type],
               ['Namespace', t.namespace_path],
@@ -157,7 +159,7 @@ export function LookUp({ given }: { given: string }) {
       )}
       {ending && t && (
         <Confirm
-          title={`Revoke the token of ${t.display_name || t.accessor}?`}
+          title="Revoke this token?"
           action="Revoke"
           onClose={() => end(false)}
           run={async (confirmed) => {
@@ -168,7 +170,11 @@ export function LookUp({ given }: { given: string }) {
             toast('Revoked.')
           }}
         >
-          The token, its child tokens and their leases are revoked immediately.
+          The token of{' '}
+          <strong>
+            <TokenName token={t} />
+          </strong>
+          , its child tokens and their leases are revoked immediately.
         </Confirm>
       )}
     </div>

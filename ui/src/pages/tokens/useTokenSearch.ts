@@ -5,6 +5,7 @@ import { ApiError } from '../../api/errors'
 import type { SysTokenInfo } from '../../api/generated'
 import { limited } from '../../api/limit'
 import { useMay } from '../../api/queries'
+import { actorName } from '../identity/actorName'
 import { named } from '../identity/identity'
 import { policiesOf } from './tokens'
 
@@ -46,6 +47,8 @@ const batches = (mayLookUp: boolean) =>
     refetchOnWindowFocus: false,
   })
 
+const loginName = (token?: SysTokenInfo) => token && actorName({ displayName: token.display_name, metadata: token.meta })
+
 const anyContains = (texts: (string | undefined)[], typed: string) => !typed || texts.some((text) => text?.toLowerCase().includes(typed.toLowerCase()))
 
 /** Reads tokens until the matches fill the page, or none are left. */
@@ -58,7 +61,8 @@ export function useTokenSearch(name: string, policy: string, mayLookUp: boolean)
   const failed = all.filter((row) => row.error)
   const matches = all.filter(
     ({ accessor, owner, token }) =>
-      (accessor.startsWith(name) || anyContains([owner, token?.display_name, token?.path], name)) && anyContains(token ? policiesOf(token) : [], policy),
+      (accessor.startsWith(name) || anyContains([owner, loginName(token), token?.display_name, token?.path], name)) &&
+      anyContains(token ? policiesOf(token) : [], policy),
   )
   const continues = query.hasNextPage && !query.error && matches.length <= limits.rows && all.length < limits.lookups && failed.length < limits.failures
   useEffect(() => {
