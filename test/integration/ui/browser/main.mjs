@@ -32,6 +32,7 @@ import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as readers from './readers.mjs'
+import * as policyLists from './policy-lists.mjs'
 import * as recover from './recover.mjs'
 import * as scheduled from './scheduled.mjs'
 import * as reports from './reports.mjs'
@@ -270,6 +271,8 @@ const parts = {
     ['readers: one row each', readers.oneRowEach],
     ['readers: in a namespace, and incomplete', readers.inNamespace],
     ['audit log: hides only my browsing', readers.hidesBrowsing],
+    ['policies show their paths and holders', policyLists.pathsAndHolders],
+    ['policies are chosen with chips', policyLists.chooseWithChips],
   ],
 }
 

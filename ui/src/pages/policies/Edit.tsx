@@ -15,6 +15,7 @@ import { PathHints } from './PathHints'
 import './policies.css'
 import { faults, knownPaths, names, optionsOf, policy, savePolicy } from './policies'
 import type { Draft } from './preview'
+import { UsedBy } from './UsedBy'
 import { usePreview } from './usePreview'
 
 const Editor = lazy(() => import('../../kit/Editor'))
@@ -183,6 +184,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
           {dirty && old && <Button onPress={() => setText(base)}>Undo changes</Button>}
         </div>
       </form>
+      {old && <UsedBy policy={old.toLowerCase()} />}
       {dialog}
       {preview.dialog}
       <Unsaved when={dirty || (!old && !!name)} />
