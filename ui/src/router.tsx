@@ -87,6 +87,7 @@ const pages = [
   page('/tokens', () => import('./pages/tokens/Tokens')),
   page('/identity', () => import('./pages/identity/Identity')),
   page('/identity/entity/$id', () => import('./pages/identity/One').then((m) => ({ default: m.EntityPage }))),
+  page('/identity/user/$mount/$name', () => import('./pages/identity/people/UserPage')),
   page('/identity/group/$id', () => import('./pages/identity/One').then((m) => ({ default: m.GroupPage }))),
   page('/factors', () => import('./pages/factors/Factors')),
   page('/account', () => import('./pages/account/Account')),

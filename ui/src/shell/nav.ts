@@ -31,6 +31,15 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
   {
     section: 'Access',
     entries: [
+      {
+        label: 'People',
+        to: '/identity',
+        keywords: 'add remove person colleague reset sessions',
+        icon: 'people',
+        key: 'i',
+        path: 'identity/entity/id',
+        needs: 'list',
+      },
       { label: 'Policies', to: '/policies', keywords: 'policy acl permissions', icon: 'shield', key: 'p', path: 'sys/policies/acl', needs: 'list' },
       {
         label: 'Auth methods',
@@ -40,15 +49,6 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
         key: 'm',
         path: 'sys/auth',
         needs: 'read',
-      },
-      {
-        label: 'Entities and groups',
-        to: '/identity',
-        keywords: 'identity entity people aliases merge',
-        icon: 'people',
-        key: 'i',
-        path: 'identity/entity/id',
-        needs: 'list',
       },
       {
         label: 'Second factors',

@@ -28,6 +28,7 @@ import * as oidcProvider from './oidc-provider.mjs'
 import * as operate from './operate.mjs'
 import * as ordinary from './ordinary.mjs'
 import * as overwrite from './overwrite.mjs'
+import * as people from './people.mjs'
 import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
@@ -273,6 +274,8 @@ const parts = {
     ['audit log: hides only my browsing', readers.hidesBrowsing],
     ['policies show their paths and holders', policyLists.pathsAndHolders],
     ['policies are chosen with chips', policyLists.chooseWithChips],
+    ['people: add, reset and remove', people.lifecycle],
+    ['people: guards', people.guards],
   ],
 }
 

@@ -89,7 +89,7 @@ export async function alias() {
   const { accessor } = (await api('GET', 'sys/auth/aliased')).data
   const [owner, other] = await Promise.all(['owner', 'other'].map(async (name) => (await api('POST', 'identity/entity', { name })).data.id))
   await api('POST', 'identity/entity-alias', { name: 'ada', mount_accessor: accessor, canonical_id: owner })
-  const page = await enter(keys.root, `/identity/entity/${other}`)
+  const page = await enter(keys.root, `/identity/entity/${other}?tab=settings`)
   await page.getByRole('button', { name: 'Add an alias' }).click()
   await page.getByRole('dialog').getByLabel('Auth method', { exact: true }).selectOption(accessor)
   await field(page, 'Name in the auth method').fill('Ada')

@@ -76,7 +76,7 @@ const records = ({ accessor, method }) => [
     edit: ['/factors', 'button records'], change: ['Issuer', 'other', { issuer: 'other' }] },
   ...['entity', 'group'].map((of) => ({ path: `identity/${of}/name/one`, body: { metadata: { note: ' two\nlines=here ' } }, typed: 'One',
     create: ['/identity', `tab ${of === 'entity' ? 'Entities' : 'Groups'}`, `button Create ${of}`],
-    edit: ['/identity', `tab ${of === 'entity' ? 'Entities' : 'Groups'}`, 'link one'], change: ['Policies', 'b', { policies: ['b'] }] })),
+    edit: ['/identity', `tab ${of === 'entity' ? 'Entities' : 'Groups'}`, 'link one', ...(of === 'entity' ? ['button Edit policies'] : [])], change: ['Policies', 'b', { policies: ['b'] }] })),
   { path: 'secret/metadata/one', body: { custom_metadata: { note: ' spaced ' }, delete_version_after: '90m', cas_required: true }, first: ['secret/data/one', { data: { a: 'b' } }],
     edit: ['/secrets/secret%2F/show/one', 'tab Metadata', 'button Edit'], change: ['Versions to keep', '3', { max_versions: 3 }] },
 ]

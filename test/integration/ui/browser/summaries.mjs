@@ -59,11 +59,12 @@ export const people = inWorld(async () => {
   await post('auth/approle/login', { role_id: 'an-id', secret_id: (await post('auth/approle/role/ci/secret-id')).data.secret_id })
   const group = (await post('identity/group', { name: 'finance', policies: ['payments'], member_entity_ids: [entity_id] })).data.id
 
-  const page = await enter(keys.root, '/identity?namespace=named')
+  const page = await enter(keys.root, '/identity?tab=entity&namespace=named')
   await eventually(() => page.locator('tbody a').allInnerTexts(), ['ada (staff)', 'ada (userpass)', 'ci (approle)'], 'the entities')
   await wideAndNarrow(page, 'people')
   await page.getByRole('link', { name: 'ada (staff)' }).click()
   await page.getByRole('heading', { name: 'ada (staff)', level: 1 }).waitFor()
+  await page.getByRole('tab', { name: 'Settings' }).click()
   await page.getByLabel('Metadata', { exact: true }).fill('floor=2')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await page.getByText('Saved.').waitFor()

@@ -51,7 +51,7 @@ export async function tabs() {
 export async function forms() {
   const { id } = (await api('POST', 'identity/entity', { name: 'typed-entity' })).data
   const { auth } = await api('POST', 'auth/token/create', { policies: ['root'], ttl: '1h' })
-  const page = await enter(auth.client_token, `/identity/entity/${id}`)
+  const page = await enter(auth.client_token, `/identity/entity/${id}?tab=settings`)
   await page.getByLabel('Metadata').fill('no key and value')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await page.getByRole('alert').filter({ hasText: 'not key=value' }).waitFor()

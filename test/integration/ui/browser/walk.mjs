@@ -98,6 +98,7 @@ async function addTheRest(prefix) {
   await post('identity/group', { name: 'payments' })
   await post('identity/oidc/client/grafana', { redirect_uris: ['https://grafana.example.com/login/generic_oauth'], assignments: ['allow_all'] })
   await post('sys/policies/password/digits', { policy: 'length = 12\nrule "charset" { charset = "0123456789" }' })
+  await post('auth/userpass/users/newcomer', { password: 'never used' })
   await adaToken(prefix) // creates her entity
 }
 

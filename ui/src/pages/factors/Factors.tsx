@@ -4,6 +4,7 @@ import { remove } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, PageHead, Table } from '../../kit'
 import { Loaded, Tabs } from '../../kit/parts'
+import { EntityName } from '../identity/EntityName'
 import { EnforcementForm } from './EnforcementForm'
 import { called, enforcements, kinds, methods } from './factors'
 import { MethodForm } from './MethodForm'
@@ -81,7 +82,13 @@ function Enforcements() {
               ))}
               {count(e.auth_method_accessors.length, 'auth methods')}
               {count(e.identity_group_ids.length, 'groups')}
-              {count(e.identity_entity_ids.length, 'entities')}
+              {e.identity_entity_ids.length === 1 ? (
+                <Badge>
+                  <EntityName id={e.identity_entity_ids[0]}>1 entity</EntityName>
+                </Badge>
+              ) : (
+                count(e.identity_entity_ids.length, 'entities')
+              )}
             </span>
           ),
         },

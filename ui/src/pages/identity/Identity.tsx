@@ -9,6 +9,7 @@ import { ActForm, Card, Loaded, Tabs } from '../../kit/parts'
 import { FilteredTable } from '../lists/FilteredTable'
 import { Tags } from '../lists/Tags'
 import { hasName, named, type Of } from './identity'
+import { People } from './people/People'
 
 /** Who callers are, beyond their tokens. */
 export default function Identity() {
@@ -16,15 +17,13 @@ export default function Identity() {
   const mayGroups = useMay('identity/group/id', 'list')
   return (
     <div>
-      <PageHead
-        title="Entities and groups"
-        about="An entity represents a person or application across all auth methods. A group assigns its policies to all of its members."
-      />
+      <PageHead title="People" about="Who can sign in, and what they can access. Applications and JWT or certificate logins are under Entities." />
       <Tabs
         label="About identity"
         tabs={[
-          mayEntities && { id: 'entity', label: 'Entities', show: () => <List of="entity" /> },
+          mayEntities && { id: 'people', label: 'People', show: () => <People /> },
           mayGroups && { id: 'group', label: 'Groups', show: () => <List of="group" /> },
+          mayEntities && { id: 'entity', label: 'Entities', show: () => <List of="entity" /> },
         ]}
       />
     </div>

@@ -8,11 +8,13 @@ import { mounts, useMay } from '../../api/queries'
 import { reread } from '../../api/records'
 import { Badge, Button, Check, Confirm, Dialog, Empty, Note, PageHead, Select, Table, TextArea, TextField, toast } from '../../kit'
 import { differing } from '../../kit/fields'
+import PolicyField from '../../kit/PolicyField'
 import { ActForm, Card, Facts, Loaded, Trail } from '../../kit/parts'
 import { When } from '../../kit/When'
-import { type Entity, type Group, hasAlias, isGroup, lines, named, type Of, one, pairs, words } from './identity'
+import { type Entity, type Group, hasAlias, isGroup, lines, type Of, one, pairs, words } from './identity'
 import { isGenerated, labelOf } from './labels'
 import { Pick } from './Pick'
+import { PersonPage } from './people/PersonPage'
 
 export function EntityPage() {
   return <One of="entity" />
@@ -42,36 +44,15 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
   const mayMerge = useMay('identity/entity/merge', 'update')
   const [ask, setAsk] = useState<'delete' | 'merge'>()
   const changed = () => client.invalidateQueries({ queryKey: ['identity'] })
-  return (
-    <div>
-      <PageHead
-        above={<Trail steps={[{ label: 'Entities and groups', link: { to: '/identity' } }]} />}
-        title={labelOf(it)}
-        about={
-          <span className="row">
-            {isGroup(it) ? <Badge>{it.type}</Badge> : it.disabled && <Badge kind="bad">disabled</Badge>}
-            <code>{it.id}</code>
-          </span>
-        }
-      >
-        {of === 'entity' && mayMerge && <Button onPress={() => setAsk('merge')}>Merge entities into this one…</Button>}
-        {mayDelete && (
-          <Button icon="trash" onPress={() => setAsk('delete')}>
-            Delete
-          </Button>
-        )}
-      </PageHead>
-      <div className="stack">
-        <Form of={of} it={it} may={may} onDone={changed} />
-        {!isGroup(it) ? (
-          <>
-            <EntityAliases it={it} may={may} onDone={changed} />
-            <Groups it={it} />
-          </>
-        ) : (
-          it.type === 'external' && <GroupAlias it={it} may={may} onDone={changed} />
-        )}
-      </div>
+
+  const actions = (
+    <>
+      {of === 'entity' && mayMerge && <Button onPress={() => setAsk('merge')}>Merge entities into this one…</Button>}
+      {mayDelete && (
+        <Button icon="trash" onPress={() => setAsk('delete')}>
+          Delete
+        </Button>
+      )}
       {ask === 'delete' && (
         <Confirm
           title={`Delete ${labelOf(it)}?`}
@@ -85,11 +66,52 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'The entity immediately loses its policies and group memberships. The next sign-in creates a new entity that does not have those policies and memberships.'
+            ? 'Its logins keep working. The next sign-in creates a new entity, without this one’s policies, groups, second factors or block. To keep somebody out, use Remove.'
             : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}
       {ask === 'merge' && !isGroup(it) && <Merge into={it} onClose={() => setAsk(undefined)} onDone={changed} />}
+    </>
+  )
+
+  if (!isGroup(it)) {
+    const settings = (
+      <div className="stack">
+        <Form of={of} it={it} may={may} onDone={changed} />
+        <EntityAliases it={it} may={may} onDone={changed} />
+        <Card title="Entity">
+          <Facts
+            of={[
+              ['ID', <code>{it.id}</code>],
+              ['Created', <When at={it.creation_time} />],
+              ['Merged from', it.merged_entity_ids?.join(', ')],
+            ]}
+          />
+        </Card>
+        <div className="row">{actions}</div>
+      </div>
+    )
+    return <PersonPage person={{ label: labelOf(it), logins: it.aliases, entity: it }} settings={settings} />
+  }
+
+  return (
+    <div>
+      <PageHead
+        above={<Trail steps={[{ label: 'Groups', link: { to: '/identity', search: { tab: 'group' } } }]} />}
+        title={labelOf(it)}
+        about={
+          <span className="row">
+            <Badge>{it.type}</Badge>
+            <code>{it.id}</code>
+          </span>
+        }
+      >
+        {actions}
+      </PageHead>
+      <div className="stack">
+        <Form of={of} it={it} may={may} onDone={changed} />
+        {it.type === 'external' && <GroupAlias it={it} may={may} onDone={changed} />}
+      </div>
     </div>
   )
 }
@@ -134,15 +156,15 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
             value={name}
             onChange={setName}
           />
-          <TextArea
-            label="Policies"
-            field="policies"
-            hint="One per line. These policies apply in addition to a token’s own policies."
-            value={policies}
-            onChange={setPolicies}
-            rows={2}
-            code
-          />
+          {of === 'group' && (
+            <PolicyField
+              label="Policies"
+              field="policies"
+              hint="These policies apply in addition to a token’s own policies."
+              value={policies}
+              onChange={setPolicies}
+            />
+          )}
           <TextArea label="Metadata" field="metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
           {internal && <Pick label="Member entities" field="member_entity_ids" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
           {internal && <Pick label="Member groups" field="member_group_ids" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
@@ -328,43 +350,6 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           Members lose their membership of this group at their next sign-in.
         </Confirm>
       )}
-    </Card>
-  )
-}
-
-function Groups({ it }: { it: Entity }) {
-  const { data } = useQuery(named('group'))
-  const nameOf = (id: string) => data?.find((g) => g.id === id)?.name ?? id
-  return (
-    <Card title="Details">
-      <Facts
-        of={[
-          [
-            'Groups',
-            (it.direct_group_ids ?? []).length > 0 ? (
-              <span className="row">
-                {it.direct_group_ids.map((g) => (
-                  <Badge key={g}>{nameOf(g)}</Badge>
-                ))}
-              </span>
-            ) : (
-              'none'
-            ),
-          ],
-          [
-            'Inherited groups',
-            (it.inherited_group_ids ?? []).length > 0 && (
-              <span className="row">
-                {it.inherited_group_ids.map((g) => (
-                  <Badge key={g}>{nameOf(g)}</Badge>
-                ))}
-              </span>
-            ),
-          ],
-          ['Created', <When at={it.creation_time} />],
-          ['Merged from', it.merged_entity_ids?.join(', ')],
-        ]}
-      />
     </Card>
   )
 }

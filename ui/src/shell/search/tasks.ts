@@ -15,6 +15,7 @@ const tasks: Task[] = [
   ['Policies: Review', '/policies?tab=review', 'access risks unused'],
   ['Policies: Passwords', '/policies?tab=passwords', 'policy generator', 'sys/policies/password', 'list'],
   ['Groups', '/identity?tab=group', 'add create members', 'identity/group/id', 'list'],
+  ['Entities', '/identity?tab=entity', 'identity entity aliases merge'],
   ['Require a second factor', '/factors?tab=enforcements', 'mfa 2fa enforcement'],
   ['Your account: password and second factors', '/account', 'change my mfa 2fa passkeys authenticator profile'],
   ['OIDC provider: Clients', '/oidc?tab=client', ''],

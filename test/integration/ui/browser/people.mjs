@@ -1,0 +1,208 @@
+// People: adding, resetting and removing a colleague.
+import { code } from './authenticator.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, shots } from './lib.mjs'
+
+const button = (within, name) => within.getByRole('button', { name, exact: true })
+const alert = (page, hasText) => page.getByRole('alert').filter({ hasText }).waitFor()
+const rows = async (page, name) => (await page.getByRole('region', { name }).locator('tbody tr').allInnerTexts()).map((row) => row.replace(/\s+/g, ' ').trim())
+
+/** Copies the password that is shown once, and closes its dialog. */
+async function takePassword(page) {
+  const dialog = page.getByRole('dialog', { name: /was (added|reset)$/ })
+  const password = await dialog.getByLabel('Password', { exact: true }).inputValue()
+  await page.bringToFront()
+  await dialog.getByRole('button', { name: 'Copy' }).click()
+  await eventually(() => page.evaluate(() => navigator.clipboard.readText()), password, 'the clipboard')
+  await button(dialog, 'Done').click()
+  await dialog.waitFor({ state: 'detached' })
+  return password
+}
+
+const openPeople = (page) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'People' }).click()
+
+async function openPerson(page, name) {
+  await openPeople(page)
+  await page.getByRole('region', { name: 'People' }).getByRole('link', { name, exact: true }).click()
+  await page.getByRole('heading', { name, level: 1 }).waitFor()
+}
+
+/** Adds a person with a second factor, and returns the password. It ends on the person's page. */
+export async function addColleague(page, name, { groups = [] } = {}) {
+  await openPeople(page)
+  await button(page, 'Add a person').click()
+  await page.getByRole('dialog').getByLabel('Name', { exact: true }).fill(name)
+  for (const label of groups) await page.getByLabel('Add to groups').selectOption({ label })
+  await button(page, 'Add').click()
+  return takePassword(page)
+}
+
+/** Signs in at userpass/ in a new window, and enrols an authenticator app. Returns the page and its token. */
+export async function signInAndEnrol(name, password, { namespace = '' } = {}) {
+  const page = await open(`${nodes[0]}/ui/secrets${namespace && `?namespace=${namespace}`}`)
+  await page.getByLabel('Method').selectOption({ label: 'Username and password' })
+  await page.getByLabel('Username', { exact: true }).fill(name)
+  await page.getByLabel('Password', { exact: true }).fill(password)
+
+  const [enrolment] = await Promise.all([page.waitForResponse(/totp\/self-enroll$/), button(page, 'Sign in').click()])
+  await page.getByRole('textbox', { name: 'Code' }).fill(code((await enrolment.json()).data.url))
+  const [login] = await Promise.all([page.waitForResponse(/mfa\/validate$/), button(page, 'Sign in').click()])
+  await page.getByRole('navigation', { name: 'Main' }).waitFor()
+  return { page, token: (await login.json()).auth.client_token }
+}
+
+async function confirmRemoval(page, name) {
+  await openPerson(page, name)
+  await button(page, 'Remove…').click()
+  await page.getByLabel(`Type ${name} to confirm`).fill(name)
+  await button(page, 'Remove').click()
+}
+
+export async function removeColleague(page, name) {
+  await confirmRemoval(page, name)
+  await page.getByText(`${name} was removed.`).waitFor()
+}
+
+async function look(page, name) {
+  await both(page, name)
+  if (!shots) return
+  await page.setViewportSize({ width: 360, height: 820 })
+  await both(page, `${name}-phone`, { rules: false })
+  await page.setViewportSize({ width: 1280, height: 820 })
+}
+
+/** Whether the server accepts a request. Other failures than a refusal throw. */
+const accepted = (request) => request.then(() => true, (error) => {
+  check(/: 40[034] /.test(error.message), error.message)
+  return false
+})
+
+const unavailable = (route) => route.fulfill({ status: 503, json: { errors: ['unavailable'] } })
+
+// Without the second rule, the default policy makes one's own entity read-only.
+const adminPolicy = `
+path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
+path "identity/entity/id/{{identity.entity.id}}" { capabilities = ["update", "delete"] }
+`
+
+/** Runs a step in a namespace of its own, which starts without auth methods. */
+const inNamespace = (namespace, step) => async () => {
+  const get = async (path, token) => (await api('GET', `${namespace}/${path}`, undefined, token)).data
+  const post = (path, body = {}, token) => api('POST', `${namespace}/${path}`, body, token)
+  await api('POST', `sys/namespaces/${namespace}`, {})
+  await post('sys/policies/acl/all', { policy: adminPolicy })
+  await step({ namespace, get, post })
+  await eventually(() => accepted(api('DELETE', `sys/namespaces/${namespace}`)), true, 'deleting the namespace')
+}
+
+export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post }) => {
+  await post('sys/namespaces/below')
+  await post('identity/group', { name: 'platform', policies: ['all'] })
+  const page = await enter(keys.root, `/identity?namespace=${namespace}`)
+  const password = await addColleague(page, 'Grace', { groups: ['platform'] })
+  await eventually(() => rows(page, 'Logins'), ['grace userpass Required authenticator app'], 'her logins')
+  await eventually(() => rows(page, 'Access'), ['all Group platform', 'default Login at userpass'], 'her access')
+
+  await post('auth/userpass/users/grace2', { password })
+  const bystander = (await post('auth/userpass/login/grace2', { password }, '')).auth.client_token
+  check(bystander, 'somebody else needs a second factor now')
+
+  const first = await signInAndEnrol('grace', password, { namespace })
+  await openPerson(first.page, 'grace')
+  await first.page.getByText('this session').waitFor()
+  equal(await button(first.page, 'Remove…').count(), 0, 'buttons to remove herself')
+  await look(first.page, 'person')
+  await first.page.close()
+
+  await button(page, 'Reset…').click()
+  await page.getByLabel('Delete their second factors').check()
+  await look(page, 'person-reset')
+  await button(page, 'Reset').click()
+  const newPassword = await takePassword(page)
+  check(!await accepted(get('auth/token/lookup-self', first.token)), 'her old session works')
+  check(!await accepted(post('auth/userpass/login/grace', { password }, '')), 'her old password works')
+
+  const second = await signInAndEnrol('grace', newPassword, { namespace })
+  const child = async (prefix, type) => [prefix, (await post(`${prefix}auth/token/create`, { type, policies: ['default'] }, second.token)).auth.client_token]
+  const tokens = [['', bystander], ['', second.token], await child('', 'service'), await child('', 'batch'), await child('below/', 'service')]
+  const working = () => Promise.all(tokens.map(([prefix, token]) => accepted(get(`${prefix}auth/token/lookup-self`, token))))
+  equal(await working(), [true, true, true, true, true], 'tokens before the removal')
+
+  await page.route('**/revoke-accessor', unavailable, { times: 1 })
+  await confirmRemoval(page, 'grace')
+  await alert(page, 'Done: block the person, delete passwords. Not done: delete the person.')
+  equal(await working(), [true, false, false, false, true], 'tokens while she is only blocked')
+  await look(page, 'person-remove')
+  await button(page, 'Remove').click()
+  await page.getByText('grace was removed.').waitFor()
+  equal(await working(), [true, false, false, false, false], 'tokens after the removal')
+  for (const path of ['auth/userpass/users/grace', 'identity/entity/name/grace', 'identity/mfa/login-enforcement?list=true']) {
+    check(!await accepted(get(path)), `${path} is left`)
+  }
+
+  await second.page.reload()
+  await second.page.getByText('Your session has ended').waitFor()
+  await api('DELETE', `${namespace}/sys/namespaces/below`)
+})
+
+export const guards = inNamespace('newcomers', async ({ namespace, get, post }) => {
+  for (const [type, name] of [['userpass', 'leftover'], ['ldap', 'lin'], ['approle', 'robot']]) {
+    await post(`sys/auth/${type}`, { type })
+    await post('identity/entity-alias', { name, mount_accessor: (await get(`sys/auth/${type}`)).accessor })
+  }
+  const edsger = (await post('identity/entity', { name: 'Edsger' })).data.id
+  await post('identity/group', { name: 'platform', member_entity_ids: [edsger] })
+  for (const name of ['alan', 'barbara']) await post(`auth/userpass/users/${name}`, { password: 'first' })
+
+  const admin = (await post('auth/token/create', { policies: ['all'] })).auth.client_token
+  const page = await enter(admin, `/identity?namespace=${namespace}`)
+  await eventually(() => page.locator('tbody a').allInnerTexts(), ['alan (userpass)', 'barbara (userpass)', 'Edsger', 'leftover (userpass)', 'lin (ldap)'], 'the people')
+  await look(page, 'people-list')
+
+  await button(page, 'Add a person').click()
+  const add = async (name) => {
+    await page.getByRole('dialog').getByLabel('Name', { exact: true }).fill(name)
+    await button(page, 'Add').click()
+  }
+  for (const [name, kind] of [['Alan', 'user'], ['leftover', 'login'], ['edsger', 'entity']]) {
+    await add(name)
+    await alert(page, `This name is taken: the ${kind}`)
+  }
+
+  // The entity's response is lost, and then the enforcement fails.
+  const name = 'İda #1 %2f+*'
+  await page.route('**/identity/entity', (route) => route.fetch().then(() => unavailable(route)), { times: 1 })
+  await page.route('**/login-enforcement/*', unavailable, { times: 1 })
+  await add(name)
+  await alert(page, 'Stopped at “create the person”')
+  await button(page, 'Add').click()
+  await alert(page, 'Stopped at “require a second factor”')
+  equal((await get('auth/userpass/users?list=true')).keys, ['alan', 'barbara'], 'users before the factor is required')
+  await look(page, 'person-add')
+  await button(page, 'Add').click()
+  const { auth } = await post(`auth/userpass/login/${encodeURIComponent(name.toLowerCase())}`, { password: await takePassword(page) }, '')
+  check(auth.mfa_requirement && !auth.client_token, 'the password is enough')
+
+  await removeColleague(page, 'alan (userpass)')
+  check(!await accepted(get('auth/userpass/users/alan')), 'the user without an entity is left')
+
+  await openPerson(page, 'barbara (userpass)')
+  await page.getByText('Only if a parent namespace requires it').waitFor()
+  await button(page, 'Create it now').click()
+  await button(page, 'Require a second factor').click()
+  await button(page, 'Require').click()
+  await eventually(() => rows(page, 'Logins'), ['barbara userpass Required authenticator app'], 'her logins')
+
+  await button(page, 'Edit groups').click()
+  await page.getByLabel('Add to groups').selectOption({ label: 'platform' })
+  await button(page, 'Save').click()
+  await eventually(async () => (await get('identity/group/name/platform')).member_entity_ids.length, 2, 'the members')
+
+  await confirmRemoval(page, 'lin (ldap)')
+  await page.getByRole('row', { name: 'lin (ldap) blocked' }).waitFor()
+
+  await post('sys/policies/acl/viewer', { policy: 'path "identity/entity/*" { capabilities = ["read", "list"] }' })
+  const viewer = await enter((await post('auth/token/create', { policies: ['viewer'] })).auth.client_token, `/identity?namespace=${namespace}`)
+  await openPerson(viewer, 'barbara (userpass)')
+  for (const text of ['Unknown: the rules could not be read', 'This list is incomplete', 'may not list sessions']) await viewer.getByText(text).waitFor()
+  equal(await viewer.locator('main').getByRole('button').allInnerTexts(), [], 'the buttons of a viewer')
+})

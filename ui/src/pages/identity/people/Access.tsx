@@ -1,0 +1,108 @@
+import { useQueries, useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { write } from '../../../api/client'
+import { useMay, useNamespace } from '../../../api/queries'
+import { reread } from '../../../api/records'
+import { Button, Dialog, Loading, Table } from '../../../kit'
+import PolicyField from '../../../kit/PolicyField'
+import { ActForm, Card } from '../../../kit/parts'
+import { policyLink, RecordLink } from '../../../kit/RecordLink'
+import type { Entity } from '../identity'
+import { useGroups } from './Groups'
+import { applyEdit, externalLogins, hasPassword, mountName, type Person, policyNames } from './person'
+import { userOf } from './users'
+
+/** Each policy of the person, with its sources. */
+function usePolicies({ entity, logins }: Person) {
+  const passwordLogins = logins.filter(hasPassword)
+  const users = useQueries({ queries: passwordLogins.map(userOf) })
+  const groups = useGroups(entity?.group_ids ?? [])
+
+  const sources = new Map<string, string[]>()
+  function add(policies: string[], source: string) {
+    for (const policy of new Set(policies.map((name) => name.toLowerCase()))) sources.set(policy, [...(sources.get(policy) ?? []), source])
+  }
+
+  add(entity?.policies ?? [], 'Given directly')
+  for (const { data } of groups) {
+    if (data) add(data.policies ?? [], `Group ${data.name}`)
+  }
+  for (const [i, login] of passwordLogins.entries()) {
+    const user = users[i]?.data
+    if (user) add([...(user.token_policies ?? []), ...(user.token_no_default_policy ? [] : ['default'])], `Login at ${mountName(login)}`)
+  }
+
+  const queries = [...users, ...groups]
+  return { rows: [...sources], isPending: queries.some((query) => query.isPending), isIncomplete: queries.some((query) => query.isError) }
+}
+
+export function Access({ person }: { person: Person }) {
+  const namespace = useNamespace()
+  const [isEditing, setEditing] = useState(false)
+  const mayEdit = useMay(person.entity ? `identity/entity/id/${person.entity.id}` : '', 'update')
+  const { rows, isPending, isIncomplete } = usePolicies(person)
+  const external = externalLogins(person.logins).map(mountName)
+
+  return (
+    <Card
+      title="Access"
+      flush
+      actions={
+        mayEdit && (
+          <Button small onPress={() => setEditing(true)}>
+            Edit policies
+          </Button>
+        )
+      }
+    >
+      {isPending ? (
+        <Loading />
+      ) : (
+        <Table
+          label="Access"
+          rows={rows}
+          id={([policy]) => policy}
+          empty={<p className="card-body muted">No policies found.</p>}
+          columns={[
+            {
+              head: 'Policy',
+              cell: ([policy]) => (
+                <span className="break">
+                  <RecordLink path={`sys/policies/acl/${policy}`} namespace={namespace} link={policyLink(policy)}>
+                    {policy}
+                  </RecordLink>
+                </span>
+              ),
+            },
+            { head: 'From', cell: ([, sources]) => <span className="break">{sources.join(' · ')}</span> },
+          ]}
+        />
+      )}
+      {isIncomplete && <p className="list-bar">This list is incomplete: a login or group could not be read.</p>}
+      {external.length > 0 && <p className="list-bar small muted">Signing in with {external.join(' or ')} can add policies. Each session shows its own.</p>}
+      {isEditing && person.entity && <EditPolicies entity={person.entity} onClose={() => setEditing(false)} />}
+    </Card>
+  )
+}
+
+function EditPolicies({ entity, onClose }: { entity: Entity; onClose: () => void }) {
+  const client = useQueryClient()
+  const [before] = useState(entity.policies ?? [])
+  const [text, setText] = useState(before.join('\n'))
+
+  async function save() {
+    const path = `identity/entity/id/${entity.id}` as const
+    const { current, checked } = await reread(path)
+    await write(path, { policies: applyEdit((current.policies ?? []) as string[], before, policyNames(text)) }, checked)
+    await client.invalidateQueries({ queryKey: ['identity'] })
+    onClose()
+  }
+
+  return (
+    <Dialog title="Edit policies" onClose={onClose}>
+      <ActForm action="Save" cancel={onClose} onSubmit={save}>
+        <PolicyField label="Policies" field="policies" hint="These apply at once, in addition to those of logins and groups." value={text} onChange={setText} />
+      </ActForm>
+    </Dialog>
+  )
+}

@@ -1,0 +1,95 @@
+import { useQueries, useQuery, useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { read } from '../../../api/client'
+import { limited } from '../../../api/limit'
+import { useMay } from '../../../api/queries'
+import { Button, Dialog } from '../../../kit'
+import { ActForm, Card } from '../../../kit/parts'
+import { type Entity, named } from '../identity'
+import { Pick } from '../Pick'
+import { changedGroups, checkGroups, setMember } from './membership'
+import { runSteps } from './steps'
+
+export const useGroups = (ids: string[]) =>
+  useQueries({
+    queries: ids.map((id) => ({
+      queryKey: ['identity', 'membership', id],
+      queryFn: async ({ signal }: { signal: AbortSignal }) => (await limited(signal, () => read(`identity/group/id/${id}`, { signal }))).data,
+    })),
+  })
+
+function useGroupName() {
+  const { data } = useQuery({ ...named('group'), enabled: useMay('identity/group/id', 'list') })
+  return (id: string) => data?.find((group) => group.id === id)?.name ?? id
+}
+
+export function Groups({ entity }: { entity: Entity }) {
+  const [isEditing, setEditing] = useState(false)
+  const mayEdit = useMay('identity/group/id/any', 'read', 'update')
+  const groups = useGroups(entity.group_ids)
+  const nameOf = useGroupName()
+
+  return (
+    <Card
+      title="Groups"
+      actions={
+        mayEdit && (
+          <Button small onPress={() => setEditing(true)}>
+            Edit groups
+          </Button>
+        )
+      }
+    >
+      <p className="break">
+        {groups.length === 0 && <span className="muted">Not in any group.</span>}
+        {entity.group_ids.map((id, i) => (
+          <span key={id}>
+            {i > 0 && ', '}
+            {groups[i]?.data ? (
+              <Link to="/identity/group/$id" params={{ id }}>
+                {groups[i].data.name}
+              </Link>
+            ) : (
+              nameOf(id)
+            )}
+            {entity.inherited_group_ids.includes(id) && <span className="muted"> (inherited)</span>}
+          </span>
+        ))}
+      </p>
+      {isEditing && <EditGroups entity={entity} onClose={() => setEditing(false)} />}
+    </Card>
+  )
+}
+
+function EditGroups({ entity, onClose }: { entity: Entity; onClose: () => void }) {
+  const client = useQueryClient()
+  const nameOf = useGroupName()
+  const [saved, setSaved] = useState(entity.direct_group_ids)
+  const [chosen, setChosen] = useState(saved)
+
+  async function update(id: string) {
+    const isMember = chosen.includes(id)
+    await setMember(id, entity.id, isMember)
+    setSaved((ids) => (isMember ? [...ids, id] : ids.filter((other) => other !== id)))
+  }
+
+  async function save() {
+    const changed = changedGroups(saved, chosen)
+    await checkGroups(client, changed)
+    try {
+      await runSteps(changed.map((id) => [`update ${nameOf(id)}`, () => update(id)]))
+    } finally {
+      await client.invalidateQueries({ queryKey: ['identity'] })
+    }
+    onClose()
+  }
+
+  return (
+    <Dialog title="Edit groups" onClose={onClose}>
+      <ActForm action="Save" cancel={onClose} onSubmit={save}>
+        <Pick label="Groups" of="group" value={chosen} onChange={setChosen} />
+      </ActForm>
+    </Dialog>
+  )
+}

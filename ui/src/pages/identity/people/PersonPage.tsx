@@ -1,0 +1,75 @@
+import { type ReactNode, useState } from 'react'
+import { useNamespace, useSession } from '../../../api/queries'
+import { Badge, Button, Note, PageHead } from '../../../kit'
+import { Tabs, Trail } from '../../../kit/parts'
+import { SecretDialog } from '../../../kit/SecretDialog'
+import { isOpaque } from '../labels'
+import { Access } from './Access'
+import { Groups } from './Groups'
+import { Logins } from './Logins'
+import { isSelf, type Person } from './person'
+import { RemovePerson } from './RemovePerson'
+import { ResetPerson, useResettable } from './ResetPerson'
+import { removeRights } from './remove'
+import { useRights } from './rights'
+import { Sessions } from './Sessions'
+
+/** `settings` edits the entity itself. `notice` appears above the overview. */
+export function PersonPage({ person, settings, notice }: { person: Person; settings?: ReactNode; notice?: ReactNode }) {
+  const state = useSession()
+  const namespace = useNamespace()
+  const [dialog, setDialog] = useState<'reset' | 'remove'>()
+  const [password, setPassword] = useState<string>()
+  const close = () => setDialog(undefined)
+
+  const isMe = state.kind !== 'out' && isSelf(person, state.who, namespace)
+  const isApplication = person.logins.length > 0 && person.logins.every(isOpaque)
+  const mayRemove = useRights(removeRights(person))
+  const resettable = useResettable(person)
+  const mayReset = resettable.users.length > 0 || resettable.factors || resettable.sessions
+
+  const overview = (
+    <div className="stack">
+      {notice}
+      {person.entity?.disabled && (
+        <Note kind="warn">Blocked: they cannot sign in, and their tokens are refused. To undo this, clear “Disabled” in Settings.</Note>
+      )}
+      <Logins person={person} offersFactor={!isApplication} />
+      {person.entity && <Groups entity={person.entity} />}
+      <Access person={person} />
+      <Sessions person={person} />
+    </div>
+  )
+
+  return (
+    <div>
+      <PageHead above={<Trail steps={[{ label: 'People', link: { to: '/identity' } }]} />} title={person.label}>
+        {isMe && <Badge kind="accent">This is you</Badge>}
+        {mayReset && !isApplication && (
+          <Button icon="refresh" onPress={() => setDialog('reset')}>
+            Reset…
+          </Button>
+        )}
+        {mayRemove && !isMe && (
+          <Button icon="trash" onPress={() => setDialog('remove')}>
+            Remove…
+          </Button>
+        )}
+      </PageHead>
+      {settings ? (
+        <Tabs
+          label={`About ${person.label}`}
+          tabs={[
+            { id: 'overview', label: 'Overview', show: () => overview },
+            { id: 'settings', label: 'Settings', show: () => settings },
+          ]}
+        />
+      ) : (
+        overview
+      )}
+      {dialog === 'reset' && <ResetPerson person={person} may={resettable} isSelf={isMe} onPassword={setPassword} onClose={close} />}
+      {dialog === 'remove' && <RemovePerson person={person} onClose={close} />}
+      {password && <SecretDialog title={`${person.label} was reset`} what="password" secret={password} onClose={() => setPassword(undefined)} />}
+    </div>
+  )
+}

@@ -1,0 +1,36 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
+import type { Confirmed } from '../../../api/permits'
+import { Confirm, Note, toast } from '../../../kit'
+import { externalLogins, mountName, type Person } from './person'
+import { removePerson } from './remove'
+
+export function RemovePerson({ person, onClose }: { person: Person; onClose: () => void }) {
+  const client = useQueryClient()
+  const navigate = useNavigate()
+  const external = externalLogins(person.logins).map(mountName)
+
+  async function run(confirmed: Confirmed) {
+    try {
+      const { isKept } = await removePerson(client, person, confirmed)
+      toast(isKept ? `${person.label} is blocked, and their tokens are revoked.` : `${person.label} was removed.`)
+      await navigate({ to: '/identity', ignoreBlocker: true })
+    } finally {
+      for (const key of ['identity', 'mfa', 'tokens']) void client.invalidateQueries({ queryKey: [key] })
+    }
+  }
+
+  return (
+    <Confirm title={`Remove ${person.label}?`} action="Remove" typed={person.label} run={run} onClose={onClose}>
+      <div className="stack-s">
+        <p>They are blocked at once. Their userpass logins are deleted, and their tokens, child tokens and leases are revoked. This cannot be undone.</p>
+        {external.length > 0 && (
+          <Note kind="warn">
+            Remove their account behind {external.join(' and ')} too. They stay listed as blocked, because deleting their entity would let them sign in again.
+          </Note>
+        )}
+        <p>Orphan tokens that they created have no owner, and stay valid. So do logins in other namespaces, and secrets that they copied.</p>
+      </div>
+    </Confirm>
+  )
+}

@@ -1,0 +1,99 @@
+import { useQueries, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { write, writeIn } from '../../../api/client'
+import type { Confirmed } from '../../../api/permits'
+import { useMay } from '../../../api/queries'
+import { Check, Confirm, Note, toast } from '../../../kit'
+import { methods } from '../../factors/factors'
+import { random } from '../../secrets/Generate'
+import { hasPassword, mountName, type Person, username, userPath } from './person'
+import { useRights } from './rights'
+import { runSteps, type Step } from './steps'
+import { revokeRights, revokeTokens } from './tokens'
+import { userOf } from './users'
+
+/** What the token may reset for this person. */
+export function useResettable(person: Person) {
+  const logins = person.logins.filter(hasPassword)
+  const records = useQueries({ queries: logins.map(userOf) })
+  const users = logins.filter((_, i) => records[i]?.data !== null)
+  const maySetPasswords = useRights(users.map((login) => [`${userPath(login)}/password`, 'update']))
+
+  const { data: known = [] } = useQuery({ ...methods, enabled: useMay('identity/mfa/method', 'list') })
+  const mayDestroy = useRights(known.map((method) => [`identity/mfa/method/${method.type}/admin-destroy`, 'update']))
+  const mayRevoke = useRights(revokeRights)
+
+  return { users: maySetPasswords ? users : [], factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: !!mayRevoke }
+}
+
+interface Props {
+  person: Person
+  may: ReturnType<typeof useResettable>
+  isSelf: boolean
+  onPassword: (password: string) => void
+  onClose: () => void
+}
+
+export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props) {
+  const client = useQueryClient()
+  const [password, setPassword] = useState(may.users.length > 0)
+  const [factors, setFactors] = useState(false)
+  const [sessions, setSessions] = useState(may.sessions)
+
+  async function destroyFactors(confirmed: Confirmed) {
+    for (const method of await client.fetchQuery({ ...methods, staleTime: 0 })) {
+      await write(`identity/mfa/method/${method.type}/admin-destroy`, { method_id: method.id, entity_id: person.entity?.id }, confirmed)
+    }
+  }
+
+  async function run(confirmed: Confirmed) {
+    if (!password && !factors && !sessions) throw new Error('Choose what to reset.')
+
+    const generated = random()
+    const passwordSteps = may.users.map(
+      (login): Step => [
+        `replace the password at ${mountName(login)}`,
+        () => writeIn('auth/userpass', login.mount_path, `users/${username(login)}/password`, { password: generated }),
+      ],
+    )
+
+    // Factors go last: the old password or a recent session could enrol a new one.
+    await runSteps([
+      ...(password ? passwordSteps : []),
+      sessions && ['revoke tokens', () => revokeTokens(person, confirmed)],
+      factors && ['delete second factors', () => destroyFactors(confirmed)],
+    ])
+
+    void client.invalidateQueries({ queryKey: ['tokens'] })
+    if (password) onPassword(generated)
+    else toast(`${person.label} was reset.`)
+  }
+
+  return (
+    <Confirm title={`Reset ${person.label}`} action="Reset" run={run} onClose={onClose}>
+      <div className="stack">
+        {may.users.length > 0 && (
+          <Check checked={password} onChange={setPassword}>
+            Generate a new password for {may.users.map(mountName).join(' and ')}
+          </Check>
+        )}
+        {may.factors && (
+          <Check checked={factors} onChange={setFactors}>
+            Delete their second factors
+          </Check>
+        )}
+        {may.sessions && (
+          <Check checked={sessions} onChange={setSessions}>
+            {isSelf ? 'Revoke your other sessions' : 'Revoke their sessions'}
+          </Check>
+        )}
+        {sessions && (
+          <p className="small">Child tokens and leases are revoked too. Orphan tokens that they created, and batch tokens from a login, stay valid.</p>
+        )}
+        {factors && (
+          <Note kind="warn">If self-enrollment is on, anyone with their password can enroll the next factor. Otherwise an administrator must enroll them.</Note>
+        )}
+      </div>
+    </Confirm>
+  )
+}
