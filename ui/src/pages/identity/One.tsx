@@ -10,8 +10,9 @@ import { Badge, Button, Check, Confirm, Dialog, Empty, Note, PageHead, Select, T
 import { differing } from '../../kit/fields'
 import PolicyField from '../../kit/PolicyField'
 import { ActForm, Card, Facts, Loaded, Trail } from '../../kit/parts'
+import { namesOf } from '../../kit/policyNames'
 import { When } from '../../kit/When'
-import { type Entity, type Group, hasAlias, isGroup, lines, type Of, one, pairs, words } from './identity'
+import { type Entity, type Group, hasAlias, isGroup, lines, type Of, one, pairs } from './identity'
 import { isGenerated, labelOf } from './labels'
 import { Pick } from './Pick'
 import { PersonPage } from './people/PersonPage'
@@ -130,7 +131,7 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
   const body = () => ({
     ...changes,
     name: changes.name?.trim(),
-    policies: changes.policies === undefined ? undefined : words(policies),
+    policies: changes.policies === undefined ? undefined : namesOf(policies),
     metadata: changes.metadata === undefined ? undefined : pairs(metadata),
   })
   return (

@@ -82,4 +82,3 @@ export const lines = (o: Record<string, string> | null) =>
   Object.entries(o ?? {})
     .map(([k, v]) => `${k}=${v}`)
     .join('\n')
-export const words = (text: string) => text.split(/[\s,]+/).filter(Boolean)
