@@ -4,6 +4,7 @@ import * as access from './access.mjs'
 import * as account from './account.mjs'
 import * as audit from './audit.mjs'
 import * as backup from './backup.mjs'
+import * as colleague from './colleague.mjs'
 import * as compare from './compare.mjs'
 import * as database from './database.mjs'
 import * as defaults from './defaults.mjs'
@@ -276,6 +277,7 @@ const parts = {
     ['policies are chosen with chips', policyLists.chooseWithChips],
     ['people: add, reset and remove', people.lifecycle],
     ['people: guards', people.guards],
+    ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
   ],
 }
 
