@@ -2,7 +2,7 @@ import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { RouterProvider } from '@tanstack/react-router'
 import { lazy, StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
-import { ApiError } from './api/errors'
+import { ApiError, isOutage } from './api/errors'
 import { session } from './api/session'
 import { DenialDialogContext } from './kit/WhyDenied'
 import { forget } from './pages/secrets/recent'
@@ -14,7 +14,7 @@ import './styles/base.css'
 applyTheme()
 
 // What the server refused, it would refuse again; what had no answer, or a leader under way, gets two more tries.
-const passing = (e: unknown) => !(e instanceof ApiError) || e.status === 0 || e.status >= 500
+const passing = (e: unknown) => !(e instanceof ApiError) || isOutage(e)
 const client = new QueryClient({
   defaultOptions: { queries: { retry: (count, e) => count < 2 && passing(e), staleTime: 5000, refetchOnWindowFocus: true } },
 })
@@ -25,7 +25,7 @@ session.subscribe(() => {
   const state = session.now()
   const own = { predicate: (q: { queryKey: readonly unknown[] }) => q.queryKey[0] !== 'seal-status' }
   if (state.kind === 'out') {
-    client.removeQueries(own)
+    if (reader) client.removeQueries(own)
     if (!session.isKept()) forget() // a reload also starts signed out
   }
   const name = state.kind === 'out' ? '' : `${session.user()} ${state.who.policies.join()}`

@@ -100,6 +100,7 @@ func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	cmd.Env = append(env, "ANSWERS="+answers, "HOME="+t.TempDir(), "DEV_ADDRESS="+freeport.Addr(t), fmt.Sprint("SSHD_PORT=", freeport.Port(t)))
 	for i, n := range c.Nodes {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("NODE_%d=%s", i, n.Addr), fmt.Sprintf("KILL_NODE_%d=%s", i, killURL(t, n)))
+		cmd.Env = append(cmd.Env, fmt.Sprintf("PID_OF_NODE_%d=%d", i, n.PID()))
 	}
 	cmd.Stderr = t.Output()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

@@ -1,9 +1,11 @@
 import { read, write } from './client'
 import { now } from './clock'
-import { isForbidden, isMissing } from './errors'
+import { isForbidden, isMissing, isOutage, isRefusal } from './errors'
 import { type Prove, tokenOf } from './mfa'
 import { parentsOf } from './namespace'
+import { retryDelay, sleep, slowAfter, timeout } from './outage'
 import { type Identity, session } from './session'
+import { ask } from './tabs'
 
 /** Where one signs in: `namespace` is asked, `page` is the one that the pages are about then; `keep` has a reload find the token again. */
 export interface Where {
@@ -19,6 +21,35 @@ export async function adopt(token: string, where: Where) {
   session.signIn(who, where.keep)
 }
 
+/** Like adopt, for a token that the user cannot type again. It retries until the server refuses the token, or the session drops it. */
+export async function adoptWithRetry(token: string, { namespace, page, keep }: Where) {
+  const isPending = () => session.pending()?.token === token
+  session.setPending({ token, namespace }, keep)
+
+  while (isPending()) {
+    try {
+      const who = await identifyFrom(token, namespace)
+      if (!isPending()) return
+      session.setNamespace(page)
+      session.signIn(who, keep)
+    } catch (error) {
+      if (!isPending()) return
+      if (isRefusal(error)) return session.lock('Your session has ended: the server refused its token.')
+      session.setPending({ token, namespace, error }, keep)
+      await sleep(retryDelay)
+    }
+  }
+}
+
+/** Takes up the token that a reload left behind, or the session of another tab. It stays pending until the server responds. */
+export async function restore() {
+  const own = session.kept()
+  const found = own ? { token: own, namespace: session.keptHome() } : await ask()
+  if (!found || session.held() || session.now().kind !== 'out') return
+
+  void adoptWithRetry(found.token, { namespace: found.namespace, page: session.namespace(), keep: true })
+}
+
 /** A link may name a namespace below the token's own, where the token may not look itself up. */
 function identifyFrom(token: string, namespace: string): Promise<Identity> {
   const [parent] = parentsOf(namespace)
@@ -26,7 +57,7 @@ function identifyFrom(token: string, namespace: string): Promise<Identity> {
 }
 
 async function identify(token: string, namespace: string): Promise<Identity> {
-  const { data } = await read('auth/token/lookup-self', { token, namespace })
+  const { data } = await read('auth/token/lookup-self', { token, namespace, timeout })
   return {
     token,
     accessor: data.accessor,
@@ -46,18 +77,50 @@ async function identify(token: string, namespace: string): Promise<Identity> {
 export async function signIn(path: string, body: Record<string, unknown>, where: Where, prove: Prove, certificate = false) {
   const { auth } = await write(`auth/${path}`, body, { token: '', namespace: where.namespace, certificate })
   if (!auth) throw new Error('The server accepted the sign-in but returned no token. Check the configuration of the auth method.')
-  await adopt(await tokenOf(auth, where.namespace, prove), where)
+  await adoptWithRetry(await tokenOf(auth, where.namespace, prove), where)
 }
 
 /** Renews the session's token, for as long as it was given before. One that was given for a certificate is renewed for that alone. */
 export async function renew(who: Identity) {
-  const { auth } = await write('auth/token/renew-self', {}, { token: who.token, namespace: who.home, certificate: true })
+  const { auth } = await write('auth/token/renew-self', {}, { token: who.token, namespace: who.home, certificate: true, timeout })
   if (auth) session.update({ ...who, ttl: auth.lease_duration, renewable: auth.renewable, expires: now() + auth.lease_duration * 1000 })
 }
 
-/** Signs out; a token that came from a login here is revoked, one that was pasted is its owner's to keep. */
-export async function leave(who: Identity) {
-  const pasted = who.path.startsWith('auth/token/')
+/** Cleanups that need the token after a sign-out. They can delay its revocation only briefly. */
+export const beforeRevoke = new Set<() => Promise<unknown>>()
+
+const unconfirmedSignOut = 'You are signed out here, but your token may still be valid. Keep this tab open to finish signing out when the server responds.'
+
+const isPasted = (who: Identity) => who.path.startsWith('auth/token/')
+
+/** Signs out at once. A token from a login is revoked as soon as the server responds. A pasted one is its owner's to keep. */
+export async function leave() {
+  const state = session.now()
+  const held = session.held()
+  const known = state.kind === 'in' ? state.who : undefined
   session.signOut()
-  if (!pasted) await write('auth/token/revoke-self', {}, { token: who.token, namespace: who.home }).catch(() => {})
+  if (!held) return
+
+  const slowTimer = setTimeout(() => session.setReason(unconfirmedSignOut), slowAfter)
+  do {
+    try {
+      await revokeLogin(known ?? (await identifyFrom(held.token, held.namespace)))
+      break
+    } catch (e) {
+      if (!isOutage(e)) break
+      session.setReason(unconfirmedSignOut)
+      await sleep(retryDelay)
+    }
+  } while (session.token() !== held.token) // the user may sign in with it again
+
+  clearTimeout(slowTimer)
+  session.setReason(undefined)
+}
+
+async function revokeLogin(who: Identity) {
+  if (isPasted(who)) return
+
+  const cleanups = Promise.allSettled([...beforeRevoke].map((cleanUp) => cleanUp()))
+  await Promise.race([cleanups, sleep(slowAfter)])
+  await write('auth/token/revoke-self', {}, { token: who.token, namespace: who.home, timeout })
 }

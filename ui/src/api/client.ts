@@ -1,10 +1,11 @@
 import type { Answer, Engine, Formed, Known, Sent, Written } from './answers'
 import { browserHeader, browserId } from './browserId'
 import { hear } from './clock'
-import { ApiError } from './errors'
+import { ApiError, isOutage } from './errors'
 import type { Envelope as Around, Keys } from './generated'
 import { parse, stringify } from './json'
 import type { Operation } from './operations'
+import { reportTrouble, slowAfter } from './outage'
 import type { Checked, Confirmed } from './permits'
 import { session } from './session'
 
@@ -24,6 +25,12 @@ interface Options {
   /** Another namespace than the session's; '' is the root. */
   namespace?: string
   signal?: AbortSignal
+  /** Milliseconds after which the request fails like a network error. */
+  timeout?: number
+  /** The request continues after a switch to another namespace. */
+  uncancellable?: boolean
+  /** The request continues after the tab is closed. */
+  keepalive?: boolean
   /** Shows the server the browser's TLS certificate, if it asked for one and its owner chose one. Else no request does. */
   certificate?: boolean
   headers?: Record<string, string>
@@ -31,7 +38,7 @@ interface Options {
   exact?: boolean
 }
 
-/** DELETE is missing on purpose: only `remove` sends it. */
+/** DELETE is missing on purpose: only `remove` and `unloadSnapshot` send it. */
 type Method = 'GET' | 'POST' | 'PATCH'
 
 /** Encodes each segment of a path and keeps its slashes: names of secrets may hold anything. */
@@ -51,23 +58,34 @@ async function send(method: string, path: string, options: Options): Promise<Res
   if (options.wrapSeconds) headers['X-Vault-Wrap-TTL'] = `${options.wrapSeconds}s`
   if (options.body !== undefined) headers['Content-Type'] ??= method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
   const suffix = query.size > 0 ? `?${query}` : ''
+
+  const signals = options.signal ? [options.signal] : []
+  if (options.timeout) signals.push(AbortSignal.timeout(options.timeout))
+  const slowTimer = setTimeout(reportTrouble, slowAfter)
   try {
     const response = await fetch(`/v1/${encodePath(path)}${suffix}`, {
       method,
       headers,
       body: options.file ?? (options.body === undefined ? undefined : stringify(options.body)),
-      signal: options.signal,
+      signal: AbortSignal.any(signals),
+      keepalive: options.keepalive,
       cache: 'no-store',
       credentials: options.certificate ? 'same-origin' : 'omit',
       redirect: 'error', // there are no cookies
     })
-    hear(response.headers.get('Date'))
+    if (response.ok) hear(response.headers.get('Date')) // an error may have a proxy's time
     return response
   } catch (e) {
     if (options.signal?.aborted) throw e
+    reportTrouble()
     throw new ApiError(0, [], path)
+  } finally {
+    clearTimeout(slowTimer)
   }
 }
+
+/** A proxy's own page counts as a bad gateway, so that no caller takes it for "denied" or "not found". */
+const proxyError = (status: number, path: string) => new ApiError(502, [`A proxy responded in place of the server, with HTTP ${status}.`], path)
 
 async function fail(response: Response, path: string): Promise<ApiError> {
   const text = await response.text().catch(() => '')
@@ -75,6 +93,8 @@ async function fail(response: Response, path: string): Promise<ApiError> {
     const body = JSON.parse(text) as { errors?: string[]; data?: unknown }
     return new ApiError(response.status, body.errors ?? [], path, body.data)
   } catch {
+    const isPage = !response.headers.get('Content-Type')?.startsWith('application/')
+    if (isPage && [400, 401, 403, 404].includes(response.status)) return proxyError(response.status, path)
     return new ApiError(response.status, text && !text.startsWith('<') ? [text] : [], path)
   }
 }
@@ -83,14 +103,22 @@ async function fail(response: Response, path: string): Promise<ApiError> {
  * Asks the API for `path`, which is below /v1/. When the session's token turns out to be gone, it waits until the reader has
  * signed in again, over the page, and asks once more: what a page was doing goes on. Throws ApiError.
  */
-export const request = async <T = unknown>(method: Method, path: string, options: Options = {}) => decode<T>(await raw(method, path, options), options)
+export const request = async <T = unknown>(method: Method, path: string, options: Options = {}) => decode<T>(await raw(method, path, options), path, options)
 
 /** The same, for responses that are not JSON. */
 export const raw = (method: Method, path: string, options: Options = {}) => sendSignedIn(method, path, options)
 
-async function decode<T>(response: Response, { exact }: Options): Promise<T> {
+async function decode<T>(response: Response, path: string, { exact, signal }: Options): Promise<T> {
   if (response.status === 204) return null as T
-  return (exact ? parse(await response.text()) : await response.json()) as T
+
+  try {
+    return (exact ? parse(await response.text()) : await response.json()) as T
+  } catch (e) {
+    if (signal?.aborted) throw e
+    reportTrouble()
+    if (response.headers.get('Content-Type')?.startsWith('text/html')) throw proxyError(response.status, path)
+    throw e instanceof SyntaxError ? e : new ApiError(0, [], path)
+  }
 }
 
 /** Undefined for a request to a snapshot: it needs recover, which explain-self cannot check. */
@@ -102,13 +130,15 @@ function operationOf(method: Method | 'DELETE', { query }: Options): Operation |
 }
 
 async function sendSignedIn(method: Method | 'DELETE', path: string, given: Options): Promise<Response> {
-  const signals = [given.signal, given.token === undefined ? session.signal() : undefined].filter((s) => s !== undefined)
+  const endsWithNamespace = given.token === undefined && !given.uncancellable
+  const signals = [given.signal, endsWithNamespace ? session.signal() : undefined].filter((s) => s !== undefined)
   const options = { ...given, signal: AbortSignal.any(signals) }
   for (;;) {
     const used = options.token ?? session.token()
     const response = await send(method, path, options)
     if (response.ok) return response
     const error = await fail(response, path)
+    if (isOutage(error)) reportTrouble()
     if (used && options.token === undefined && (options.namespace ?? session.namespace()) === session.namespace())
       error.operation = operationOf(method, options)
     if (!error.tokenGone || options.token !== undefined || !used) throw error
@@ -143,7 +173,9 @@ export const perform = (path: string, body: Formed) => request<Envelope<unknown>
 /** Uploads a file that replaces data. */
 export const writeFile = (path: string, file: Blob, _: Confirmed) => raw('POST', path, { file, headers: { 'Content-Type': 'application/octet-stream' } })
 export const remove = async (path: string, _: Confirmed, options: Options = {}) =>
-  decode<Envelope<unknown> | null>(await sendSignedIn('DELETE', path, options), options)
+  decode<Envelope<unknown> | null>(await sendSignedIn('DELETE', path, options), path, options)
+/** Needs no permit, because it deletes no data. Use it only for a snapshot that this tab loaded. */
+export const unloadSnapshot = (id: string, options: Options) => sendSignedIn('DELETE', `sys/storage/raft/snapshot-load/${id}`, options)
 
 /** The names at a path; none is an empty list, not an error. */
 export async function list(path: string, options?: Options): Promise<string[]> {

@@ -26,6 +26,15 @@ export class ApiError extends Error {
 export const isMissing = (e: unknown) => e instanceof ApiError && e.status === 404
 export const isForbidden = (e: unknown) => e instanceof ApiError && e.status === 403
 
+/** Whether the server could not serve a request now, which says nothing about the token or the data. */
+export function isOutage(e: unknown) {
+  if (!(e instanceof ApiError)) return false
+  return e.status >= 500 || [0, 408, 412, 429].includes(e.status)
+}
+
+/** Whether the server itself rejected a request. Unlike a proxy, it always gives a reason. */
+export const isRefusal = (e: unknown) => e instanceof ApiError && [400, 403].includes(e.status) && e.texts.length > 0
+
 // Servers list several errors as "2 errors occurred:\n\t* a\n\t* b\n\n".
 function plain(text: string) {
   const items = [...text.matchAll(/^\s*\* (.*)$/gm)].map((m) => m[1])

@@ -1,8 +1,10 @@
 import { type QueryClient, queryOptions, useQuery } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 import { read, write } from './client'
+import { isOutage } from './errors'
 import type { SysGrantedHere } from './generated'
 import { isWithin, prefixFrom } from './namespace'
+import { retryDelay, timeout } from './outage'
 import { session } from './session'
 
 export type { SysHaNode as HaNode, SysSealStatus as SealStatus, SysSeenMount as Mount, SysUiMounts as Mounts } from './generated'
@@ -11,10 +13,11 @@ export type { SysHaNode as HaNode, SysSealStatus as SealStatus, SysSeenMount as 
 
 export const sealStatus = queryOptions({
   queryKey: ['seal-status'],
-  queryFn: ({ signal }) => read('sys/seal-status', { token: '', namespace: '', signal }),
+  queryFn: ({ signal }) => read('sys/seal-status', { token: '', namespace: '', signal, timeout }),
+  networkMode: 'always', // an offline browser must fail, not pause
   refetchInterval: 5000,
   retry: true,
-  retryDelay: 2000,
+  retryDelay,
 })
 
 /** What is mounted, as far as the caller may use it; the names end in a slash. */
@@ -59,7 +62,7 @@ async function readCapabilities(paths: string[]): Promise<Granted> {
   const namespace = session.home()
   if (!isWithin(session.namespace(), namespace)) return {}
   const prefix = prefixFrom(namespace, session.namespace())
-  const data = (await write('sys/capabilities-self', { paths: paths.map((path) => prefix + path) }, { namespace })).data as Granted
+  const data = (await write('sys/capabilities-self', { paths: paths.map((path) => prefix + path) }, { namespace, timeout })).data as Granted
   return Object.fromEntries(paths.map((path) => [path, data[prefix + path] ?? []]))
 }
 
@@ -78,13 +81,27 @@ async function granted(paths: string[]): Promise<Granted> {
   return Object.fromEntries(paths.map((path) => [path, all[path] ?? []]))
 }
 
-/** What the caller may do at each path. Paths are below /v1/. */
-export const capabilities = (paths: string[]) =>
-  queryOptions({
-    queryKey: ['capabilities', ...paths],
-    queryFn: () => granted(paths),
+/** In an outage, a check that a page waits for stays pending, because a failed one would look like "no rights". An action's check fails. */
+export function capabilityQuery(queryKey: string[], check: () => Promise<Granted>) {
+  let owner: QueryClient | undefined
+  return queryOptions({
+    queryKey,
+    queryFn: ({ client }) => {
+      owner = client
+      return check()
+    },
+    retry: (count, error) => {
+      if (!isOutage(error)) return false
+      return count < 2 || !!owner?.getQueryCache().find({ queryKey })?.isActive()
+    },
+    retryDelay,
     staleTime: 60_000,
+    meta: { checksCapabilities: true },
   })
+}
+
+/** What the caller may do at each path. Paths are below /v1/. */
+export const capabilities = (paths: string[]) => capabilityQuery(['capabilities', ...paths], () => granted(paths))
 
 /** Whether the caller may do `what` at `path`: false until that is known. */
 export function useMay(path: string, ...what: Need[]): boolean {
@@ -98,6 +115,9 @@ export const allows = (have: Capability[] | undefined, ...what: Need[]) => !!hav
 
 export function useSession() {
   return useSyncExternalStore(session.subscribe, session.now)
+}
+export function usePendingToken() {
+  return useSyncExternalStore(session.subscribe, session.pending)
 }
 export function useIsRootToken() {
   const state = useSession()

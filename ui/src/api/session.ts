@@ -25,11 +25,20 @@ export interface Identity {
 /** out: nobody. in: someone. locked: someone who has to sign in again, over the page that stays as it is. */
 export type State = { kind: 'out'; reason?: string } | { kind: 'in'; who: Identity } | { kind: 'locked'; who: Identity; reason: string }
 
+/** A token from a reload, another tab or a login, which the server has neither confirmed nor refused yet. */
+export interface Pending {
+  token: string
+  namespace: string
+  /** Why the last lookup failed. */
+  error?: unknown
+}
+
 const storageKey = 'strongroom.session'
 const homeKey = 'strongroom.home'
 
 class Session {
   private state: State = { kind: 'out' }
+  private unconfirmed?: Pending
   private listeners = new Set<() => void>()
   private waiting: { since: string; go: () => void; stop: (e: Error) => void }[] = []
   private space = ''
@@ -37,10 +46,10 @@ class Session {
 
   constructor() {
     listen((m) => {
-      const state = this.state
-      if (state.kind !== 'in' || !this.isKept()) return
-      if (m.kind === 'ask') tell({ kind: 'have', token: state.who.token, namespace: state.who.home })
-      if (m.kind === 'ended' && m.token === state.who.token) this.lock('You signed out in another tab.')
+      const held = this.held()
+      if (!held || !this.isKept()) return
+      if (m.kind === 'ask') tell({ kind: 'have', token: held.token, namespace: held.namespace })
+      if (m.kind === 'ended' && m.token === held.token) this.lock('You signed out in another tab.')
     })
   }
 
@@ -54,6 +63,11 @@ class Session {
   token = () => (this.state.kind === 'in' ? this.state.who.token : '')
   namespace = () => this.space
   home = () => (this.state.kind === 'out' ? '' : this.state.who.home)
+
+  pending = () => this.unconfirmed
+
+  /** The token that this tab has, confirmed or not. */
+  held = () => (this.state.kind === 'in' ? { token: this.state.who.token, namespace: this.state.who.home } : this.unconfirmed)
 
   /** Identifies the user across sign-ins. Tokens without an entity are one user if they have the same origin and policies. */
   user() {
@@ -81,11 +95,22 @@ class Session {
     for (const tell of this.listeners) tell()
   }
 
+  private store(token: string, namespace: string, keep: boolean) {
+    if (!keep) return sessionStorage.removeItem(storageKey)
+    sessionStorage.setItem(storageKey, token)
+    sessionStorage.setItem(homeKey, namespace)
+    mayShare(true)
+  }
+
+  setPending(pending: Pending, keep: boolean) {
+    this.store(pending.token, pending.namespace, keep)
+    this.unconfirmed = pending
+    this.change(this.state)
+  }
+
   signIn(who: Identity, keep: boolean) {
-    if (keep) sessionStorage.setItem(storageKey, who.token)
-    else sessionStorage.removeItem(storageKey)
-    if (keep) sessionStorage.setItem(homeKey, who.home)
-    if (keep) mayShare(true)
+    this.store(who.token, who.home, keep)
+    this.unconfirmed = undefined
     this.change({ kind: 'in', who })
     for (const w of this.waiting.splice(0)) w.go()
   }
@@ -96,10 +121,13 @@ class Session {
   }
 
   signOut(reason?: string) {
-    if (this.state.kind === 'in' && this.isKept()) {
+    const held = this.held()
+    if (held && this.isKept()) {
       mayShare(false)
-      tell({ kind: 'ended', token: this.state.who.token })
+      tell({ kind: 'ended', token: held.token })
     }
+
+    this.unconfirmed = undefined
     sessionStorage.removeItem(storageKey)
     sessionStorage.removeItem(homeKey)
     this.change({ kind: 'out', reason })
@@ -108,9 +136,17 @@ class Session {
 
   /** Forgets the token and asks for another, over the page. */
   lock(reason: string) {
-    if (this.state.kind !== 'in') return
+    if (!this.held()) return
+
+    this.unconfirmed = undefined
     sessionStorage.removeItem(storageKey)
-    this.change({ kind: 'locked', who: { ...this.state.who, token: '' }, reason })
+    if (this.state.kind === 'out') this.change({ kind: 'out', reason })
+    else this.change({ kind: 'locked', who: { ...this.state.who, token: '' }, reason })
+  }
+
+  /** Replaces the note on the sign-in page, unless someone has signed in. */
+  setReason(reason?: string) {
+    if (this.state.kind === 'out') this.change({ kind: 'out', reason })
   }
 
   /** Resolves when the session has another token than `gone`, which the server refused. */

@@ -1,8 +1,9 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useLocation, useNavigate, useSearch } from '@tanstack/react-router'
 import { type ReactNode, useEffect, useState } from 'react'
-import { ApiError } from '../api/errors'
+import { ApiError, isOutage } from '../api/errors'
 import { isWithin, namespacePath } from '../api/namespace'
+import { retryDelay } from '../api/outage'
 import { mounts, useNamespace, useSession } from '../api/queries'
 import { session } from '../api/session'
 import { Empty, Loading, PageHead, Problem } from '../kit'
@@ -50,8 +51,29 @@ export function ReachableNamespace({ children }: { children: ReactNode }) {
   const here = useNamespace()
   const home = state.kind === 'out' ? '' : state.who.home
   const inside = isWithin(here, home)
-  const { data, error } = useQuery({ ...mounts, enabled: inside && here !== home })
-  const refused = here !== home && error instanceof ApiError && error.status !== 0
+  const { data, error, failureReason } = useQuery({
+    ...mounts,
+    enabled: inside && here !== home,
+    refetchInterval: ({ state }) => isOutage(state.error) && retryDelay,
+  })
+
+  // A locked namespace responds like a server in an outage, and its error says which it is.
+  const failure = error ?? failureReason
+  if (!data && inside && here !== home && isOutage(failure)) {
+    return (
+      <div>
+        <PageHead title="Namespace not available" about="This page continues by itself when the namespace is back." />
+        <div className="stack">
+          <Problem error={failure} />
+          <div>
+            <HomeLink home={home} />
+          </div>
+        </div>
+      </div>
+    )
+  }
+
+  const refused = here !== home && error instanceof ApiError
   if (data || (inside && !refused)) return children // with data, the page may hold unsaved input
   return (
     <div>
@@ -60,15 +82,20 @@ export function ReachableNamespace({ children }: { children: ReactNode }) {
         <Empty icon="folder" title={`This link is for the namespace ${here || 'root'}`}>
           <p>
             {inside
-              ? 'The namespace is locked or does not exist, or your token has no access to it.'
+              ? 'The namespace does not exist, or your token has no access to it.'
               : `You are signed in to ${home}. Sign out, and then sign in to the link’s namespace.`}
           </p>
-          {inside && refused && error.status > 404 && <Problem error={error} />}
-          <Link className="button" to="/" search={{ namespace: home || undefined }}>
-            Go to {home || 'the root namespace'}
-          </Link>
+          <HomeLink home={home} />
         </Empty>
       </div>
     </div>
+  )
+}
+
+function HomeLink({ home }: { home: string }) {
+  return (
+    <Link className="button" to="/" search={{ namespace: home || undefined }}>
+      Go to {home || 'the root namespace'}
+    </Link>
   )
 }

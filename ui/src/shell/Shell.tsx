@@ -8,6 +8,7 @@ import { mayLeave } from '../kit/leaving'
 import { NamespacePicker } from './NamespacePicker'
 import { ReachableNamespace } from './NamespaceScope'
 import { nav, useNavEntries } from './nav'
+import { OutageBanner } from './OutageBanner'
 import { RootOnlyPages } from './RootOnlyPages'
 import { Shortcuts } from './Shortcuts'
 import { Search } from './search/Search'
@@ -64,6 +65,7 @@ export function Shell() {
       </nav>
       <main id="main" ref={main} tabIndex={-1}>
         <TrialBanner />
+        <OutageBanner />
         <ReachableNamespace>
           <RootOnlyPages>
             <Outlet />
@@ -137,7 +139,7 @@ function Account() {
         entries={[
           { label: 'Password and second factors', icon: 'key', run: () => void navigate({ to: '/account' }) },
           { label: 'Session details…', icon: 'info', run: () => show(true) },
-          { label: 'Sign out', icon: 'out', run: async () => (await mayLeave()) && leave(who) },
+          { label: 'Sign out', icon: 'out', run: async () => (await mayLeave()) && leave() },
         ]}
       >
         <Icon name="user" />

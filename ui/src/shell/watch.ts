@@ -24,11 +24,13 @@ export function useWatch() {
     const signs = ['pointerdown', 'keydown', 'wheel', 'touchstart']
     for (const s of signs) addEventListener(s, here, { passive: true, capture: true })
     const timer = setInterval(() => {
+      if (!session.held()) return
+      const idle = idleMinutes()
+      if (Date.now() - seen > idle * 60_000) return session.lock(`You were signed out after ${idle} minutes without activity.`)
+
       const state = session.now()
       if (state.kind !== 'in') return
       const { who } = state
-      const idle = idleMinutes()
-      if (Date.now() - seen > idle * 60_000) return session.lock(`You were signed out after ${idle} minutes without activity.`)
       if (who.expires === undefined) return
       const left = who.expires - now()
       if (left <= 0) return session.lock('Your session has ended: its token expired.')

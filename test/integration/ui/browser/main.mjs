@@ -31,6 +31,7 @@ import * as ordinary from './ordinary.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pki from './pki.mjs'
+import * as outage from './outage.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as readers from './readers.mjs'
@@ -250,7 +251,8 @@ const parts = {
     ['verdict: permissions', verdict.permissions],
     ['verdict: a development server', verdict.development],
     ['verdict: a trial', verdict.trial],
-    ['verdict: a dead node', verdict.deadNode], // must be last
+    ['verdict: a dead node', verdict.deadNode], // these two must be last
+    ['outage: a dead node, and then no quorum', outage.lostQuorum],
   ],
   // Every page, by following links.
   walk: [
@@ -278,6 +280,8 @@ const parts = {
     ['people: add, reset and remove', people.lifecycle],
     ['people: guards', people.guards],
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
+    ['outage: an open page, and the idle limit', outage.openPage],
+    ['outage: a login, a new tab and signing out', outage.loginAndSignOut],
   ],
 }
 

@@ -11,7 +11,7 @@ const setVisibility = (page, value) => page.evaluate((value) => {
   document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))
 }, value)
 
-/** Kills a node for good, so it must be the last step of its part. */
+/** Kills a node for good, so only outage.lostQuorum may follow it in its part. */
 export async function deadNode() {
   const { leader_address } = await api('GET', 'sys/leader')
   const history = async () => (await api('GET', 'sys/metrics/history')).data.nodes

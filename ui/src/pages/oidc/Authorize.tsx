@@ -4,24 +4,39 @@ import { useSession } from '../../api/queries'
 import { session } from '../../api/session'
 import { Button, Loading, Note } from '../../kit'
 import { Front } from '../../shell/Front'
-import { Gate, restore } from '../../shell/Gate'
+import { Gate } from '../../shell/Gate'
 import { useOwnName } from '../../shell/useOwnName'
+import { useRestored } from '../../shell/useRestored'
+import { Waiting } from '../../shell/Waiting'
+import { useWatch } from '../../shell/watch'
 import { asked, authorize, leave, type Outcome } from './authorize'
 import '../../shell/shell.css'
 
 /** Where applications send people to sign in. Whoever is signed in already goes straight back to the application. */
 export default function Authorize() {
   const [known, setKnown] = useState<boolean>() // whether someone was signed in when the application asked
-  useEffect(() => {
-    session.setNamespace(asked().namespace)
-    restore().finally(() => setKnown(session.now().kind === 'in'))
-  }, [])
-  if (known === undefined) return <Card>{<Loading what="Checking your identity" />}</Card>
+  if (known === undefined) return <Restore onDone={setKnown} />
   if (asked().prompts.includes('none')) return <Silent />
   return (
     <Gate>
       <Continue known={known} />
     </Gate>
+  )
+}
+
+function Restore({ onDone }: { onDone: (isSignedIn: boolean) => void }) {
+  useEffect(() => session.setNamespace(asked().namespace), [])
+  useWatch()
+
+  const isRestored = useRestored()
+  useEffect(() => {
+    if (isRestored) onDone(session.now().kind === 'in')
+  }, [isRestored, onDone])
+
+  return (
+    <Front>
+      <Waiting />
+    </Front>
   )
 }
 

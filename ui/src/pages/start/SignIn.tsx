@@ -1,13 +1,14 @@
 import './start.css'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
-import { adopt, signIn } from '../../api/auth'
+import { adopt, adoptWithRetry, signIn } from '../../api/auth'
 import { ApiError } from '../../api/errors'
 import { parentsOf } from '../../api/namespace'
-import { useNamespace } from '../../api/queries'
+import { useNamespace, usePendingToken } from '../../api/queries'
 import { type Identity, session } from '../../api/session'
 import { Button, Check, Note, Problem, SecretField, Select, TextArea, TextField } from '../../kit'
 import { idleChoices, idleMinutes, setIdleMinutes } from '../../shell/idle'
+import { Waiting } from '../../shell/Waiting'
 import { type Kind, other, shown, token, usual, type Way } from './methods'
 import { oidcLogin } from './oidc'
 import { useSecondFactor } from './SecondFactor'
@@ -34,6 +35,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const [problem, setProblem] = useState<unknown>()
   const stop = useRef<AbortController>(undefined)
   const [prove, secondFactor] = useSecondFactor()
+  const pending = usePendingToken()
 
   const ways = offered?.length
     ? [...offered, token, { value: other, label: 'Another method', kind, mount: usual.find((w) => w.kind === kind)?.mount ?? kind }]
@@ -83,8 +85,13 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           await signIn(`${at}/login`, { name: value('role') || undefined }, where, prove, true)
           break
         case 'oidc':
-          await adopt(await oidcLogin(at, value('role'), where.namespace, prove, stop.current.signal), where)
+          await adoptWithRetry(await oidcLogin(at, value('role'), where.namespace, prove, stop.current.signal), where)
           break
+      }
+      if (!session.token()) {
+        // The new token was refused or dropped. The next person must not find the password in the form.
+        setValues({})
+        return setBusy(false)
       }
       localStorage.setItem(lastMethod, way.value === other ? `${other} ${kind}` : way.value)
       void client.invalidateQueries()
@@ -94,6 +101,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
     }
   }
 
+  if (pending?.error) return <Waiting />
   if (secondFactor) return secondFactor
   return (
     <form className="front-card stack" onSubmit={submit} aria-labelledby="sign-in" aria-busy={isPending}>
