@@ -37,6 +37,7 @@ import * as pkiRights from './pki-rights.mjs'
 import * as readers from './readers.mjs'
 import * as policyLists from './policy-lists.mjs'
 import * as recover from './recover.mjs'
+import * as roleKeys from './role-keys.mjs'
 import * as scheduled from './scheduled.mjs'
 import * as reports from './reports.mjs'
 import * as signin from './signin.mjs'
@@ -282,6 +283,8 @@ const parts = {
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
     ['outage: an open page, and the idle limit', outage.openPage],
     ['outage: a login, a new tab and signing out', outage.loginAndSignOut],
+    ['role keys: PKI', roleKeys.pki],
+    ['role keys: SSH', roleKeys.ssh],
   ],
 }
 

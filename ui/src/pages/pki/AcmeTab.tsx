@@ -5,7 +5,6 @@ import type { PkiAcmeInfo } from '../../api/generated'
 import type { May } from '../../api/useGrants'
 import { Button, Confirm, Loading, Note, Select, toast } from '../../kit'
 import { Card, Loaded, Snippet } from '../../kit/parts'
-import { shellQuote } from '../../kit/shell'
 import { useCommands } from '../engines/commands'
 import { recordNames } from '../engines/records'
 import { acmeStatus, directories } from './acme'
@@ -13,6 +12,8 @@ import { ConfigCard } from './ConfigCard'
 import { acmeHints } from './configHints'
 import { EabKeys } from './EabKeys'
 import { EnableAcme } from './EnableAcme'
+import { KeySnippet } from './KeySnippet'
+import { certbotCommand, type KeySpec, keyFor } from './keyCommands'
 import { settings, useRefresh } from './pki'
 
 const loopbackWarning = (
@@ -67,9 +68,11 @@ function Directory({ mount, url, roles, config, may }: { mount: string; url: str
   const { base } = useCommands(mount)
   const all = directories(config, roles)
   const [chosen, choose] = useState<string>()
-  const directory = (all.find((d) => d.value === chosen) ?? all[0])?.value
+  const { value: directory, role = '' } = all.find((d) => d.value === chosen) ?? all[0] ?? {}
   const directoryUrl = `${url || base}/${directory}/directory`
-  const eab = config && config.eab_policy !== 'not-required' ? ' \\\n  --eab-kid "$EAB_KEY_ID" --eab-hmac-key "$EAB_HMAC_KEY"' : ''
+  const needsEab = !!config && config.eab_policy !== 'not-required'
+  const acceptsAnyKey = !!config && role === ''
+  const certbot = (key: KeySpec) => certbotCommand(key, directoryUrl, needsEab)
   return (
     <div className="stack">
       <Card title={config ? 'ACME is enabled' : 'ACME'} actions={config && may('config/acme', 'update') && <Disable mount={mount} />}>
@@ -81,7 +84,11 @@ function Directory({ mount, url, roles, config, may }: { mount: string; url: str
               </div>
             )}
             <Snippet title="Directory URL" text={directoryUrl} />
-            <Snippet title="Example with certbot" text={`certbot certonly --standalone -d app.example.com \\\n  --server ${shellQuote(directoryUrl)}${eab}`} />
+            {acceptsAnyKey ? (
+              <Snippet title="Example with certbot" text={certbot(keyFor({ key_type: 'any' }))} />
+            ) : (
+              <KeySnippet mount={mount} role={role} title="Example with certbot" command={certbot} />
+            )}
           </>
         ) : (
           <p className="muted">The default directory is disabled. Each allowed role has a directory at roles/NAME/acme/directory.</p>

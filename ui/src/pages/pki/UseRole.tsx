@@ -10,6 +10,8 @@ import { useCommands } from '../engines/commands'
 import { engineKey } from '../engines/records'
 import { leafHints } from './hints'
 import { Issued } from './Issued'
+import { KeySnippet } from './KeySnippet'
+import { csrCommand, exampleName } from './keyCommands'
 import { RequestForm, types } from './RequestForm'
 
 interface Props {
@@ -77,13 +79,13 @@ export function SignCsr({ mount, role }: Props) {
 
 export function RoleSnippets({ mount, role, issues, signs }: Props & { issues: boolean; signs: boolean }) {
   const { write, curl } = useCommands(mount)
-  const name = 'app.example.com'
-  const createCsr = `openssl req -new -newkey rsa:2048 -nodes -keyout app.key -out app.csr -subj /CN=${name}`
+  // Some roles ignore the CSR's common name.
+  const sign = write(`sign/${role}`, `csr=@app.csr common_name=${exampleName}`)
   return (
-    <Card title="From a terminal" about={`Replace ${name} with a name that the role allows.`}>
-      {issues && <Snippet title="Issue with the CLI" text={write(`issue/${role}`, `common_name=${name}`)} />}
-      {issues && <Snippet title="Issue with curl" text={curl(`issue/${role}`, { common_name: name })} />}
-      {signs && <Snippet title="Create and sign a CSR" text={`${createCsr}\n${write(`sign/${role}`, 'csr=@app.csr')}`} />}
+    <Card title="From a terminal" about={`Replace ${exampleName} with a name that the role allows.`}>
+      {issues && <Snippet title="Issue with the CLI" text={write(`issue/${role}`, `common_name=${exampleName}`)} />}
+      {issues && <Snippet title="Issue with curl" text={curl(`issue/${role}`, { common_name: exampleName })} />}
+      {signs && <KeySnippet mount={mount} role={role} title="Create and sign a CSR" command={(key) => `${csrCommand(key)}\n${sign}`} />}
     </Card>
   )
 }

@@ -30,11 +30,12 @@ export async function allowAcmeHeaders(mount: string) {
   }
 }
 
-/** The directories that are served, as paths below the mount. */
+/** The directories that are served, as paths below the mount. `role` is empty if there is none, or it is not known. */
 export function directories(config: PkiAcmeInfo | undefined, roles: string[]) {
   const allowed = config?.allowed_roles ?? ['*']
+  const defaultRole = config?.default_directory_policy.match(/^role:(.*)/)?.[1] ?? ''
   return [
-    ...(config?.default_directory_policy === 'forbid' ? [] : [{ value: 'acme', label: 'Default' }]),
-    ...(allowed.includes('*') ? roles : allowed).map((role) => ({ value: `roles/${role}/acme`, label: `Role ${role}` })),
+    ...(config?.default_directory_policy === 'forbid' ? [] : [{ value: 'acme', label: 'Default', role: defaultRole }]),
+    ...(allowed.includes('*') ? roles : allowed).map((role) => ({ value: `roles/${role}/acme`, label: `Role ${role}`, role })),
   ]
 }

@@ -5,6 +5,7 @@ import { Loading, Select } from '../../kit'
 import { RecordPage } from '../engines/RecordPage'
 import { record } from '../engines/records'
 import { IssueKey } from './IssueKey'
+import { issuableKeys } from './keyLimits'
 import { OneTimePassword } from './OneTimePassword'
 import { type KeyType, roleForm, roles } from './roles'
 import { SignKey } from './SignKey'
@@ -31,7 +32,8 @@ export function Role({ mount, name }: { mount: string; name: string }) {
   const granted = useQuery({ ...capabilities(uses.map(route)), enabled: name !== '' })
   if (name && !(isFetched && granted.isFetched)) return <Loading />
   const type = (stored?.key_type as KeyType | undefined) ?? chosen
-  const allowed = uses.filter((use) => allows(granted.data?.[route(use)], 'update') && (!stored || use.type === type))
+  const possible = uses.filter((use) => use.id !== 'issue' || issuableKeys(stored).length > 0)
+  const allowed = possible.filter((use) => allows(granted.data?.[route(use)], 'update') && (!stored || use.type === type))
   return (
     <RecordPage
       mount={mount}

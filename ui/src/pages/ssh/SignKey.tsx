@@ -5,6 +5,7 @@ import { Button, TextArea, warn } from '../../kit'
 import { ActForm, Card } from '../../kit/parts'
 import { Fields } from '../../kit/SchemaForm'
 import { FieldError } from '../../kit/wrong'
+import { describeLimits } from './keyLimits'
 import { isPrivateKey, publicKeyOf } from './keys'
 import { type RoleUse, useCertificateRequest } from './request'
 import { type Signed, SignedKey } from './SignedKey'
@@ -34,7 +35,7 @@ export function SignKey({ mount, role, stored }: RoleUse) {
     <div className="stack">
       <Card title="Sign my key" about="Get a short-lived certificate for a key that you already have.">
         <ActForm action="Sign" onSubmit={sign}>
-          <PublicKeyField value={key.text} onChange={setKey} />
+          <PublicKeyField value={key.text} limits={describeLimits(stored)} onChange={setKey} />
           <Fields {...request.props} />
         </ActForm>
       </Card>
@@ -47,7 +48,7 @@ export function SignKey({ mount, role, stored }: RoleUse) {
 const maxFileSize = 64 * 1024
 
 /** Drops a private key at once, so that it is neither shown nor kept. */
-function PublicKeyField({ value, onChange }: { value: string; onChange: (key: KeyInput) => void }) {
+function PublicKeyField({ value, limits, onChange }: { value: string; limits: string; onChange: (key: KeyInput) => void }) {
   const [refusal, setRefusal] = useState<string>()
   const accept = (key: KeyInput) => {
     const isPrivate = isPrivateKey(key.text)
@@ -64,8 +65,8 @@ function PublicKeyField({ value, onChange }: { value: string; onChange: (key: Ke
       <TextArea
         label="Public key"
         field="public_key"
-        hint="The content of a .pub file, such as ~/.ssh/id_ed25519.pub."
-        placeholder="ssh-ed25519 AAAA…"
+        hint={limits ? `The content of a .pub file. ${limits}` : 'The content of a .pub file, such as ~/.ssh/id_ed25519.pub.'}
+        placeholder={limits ? undefined : 'ssh-ed25519 AAAA…'}
         problem={refusal}
         rows={3}
         value={value}
