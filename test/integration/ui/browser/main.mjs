@@ -52,6 +52,7 @@ import * as summaries from './summaries.mjs'
 import * as tasks from './tasks.mjs'
 import * as totp from './totp.mjs'
 import * as typed from './typed.mjs'
+import * as unload from './unload.mjs'
 import * as untouched from './untouched.mjs'
 import * as values from './values.mjs'
 import * as verdict from './verdict.mjs'
@@ -285,6 +286,7 @@ const parts = {
     ['outage: a login, a new tab and signing out', outage.loginAndSignOut],
     ['role keys: PKI', roleKeys.pki],
     ['role keys: SSH', roleKeys.ssh],
+    ['recover: the UI unloads its own snapshot', unload.ownSnapshot],
   ],
 }
 

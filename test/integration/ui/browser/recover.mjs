@@ -9,7 +9,15 @@ export const live = (path) => api('GET', `secret/data/${path}`).then((r) => r.da
 export const banner = (page) => page.getByRole('region', { name: 'Loaded snapshot' })
 export const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
 const go = (page, mount, rest) => page.goto(`${nodes[0]}/ui/recover/${encodeURIComponent(mount)}/${rest}`)
-const takeSnapshot = async () => Buffer.from(await (await fetch(`${nodes[0]}/v1/sys/storage/raft/snapshot`, { headers: { 'X-Vault-Token': keys.root } })).arrayBuffer())
+export const loaded = () => api('GET', `${load}?list=true`).then((r) => r.data.keys, (e) => { check(e.message.includes(': 404'), e.message); return [] })
+export const keepLoaded = (page) => page.getByLabel('Keep the snapshot loaded')
+export const takeSnapshot = async () => Buffer.from(await (await fetch(`${nodes[0]}/v1/sys/storage/raft/snapshot`, { headers: { 'X-Vault-Token': keys.root } })).arrayBuffer())
+
+/** Loads a snapshot as someone else would, and returns its ID. */
+export async function loadByApi(body) {
+  const response = await fetch(`${nodes[0]}/v1/${load}`, { method: 'POST', headers: { 'X-Vault-Token': keys.root }, body })
+  return (await response.json()).data.snapshot_id
+}
 
 export async function unloadAll() {
   for (const id of await api('GET', `${load}?list=true`).then((r) => r.data.keys, () => [])) await api('DELETE', `${load}/${id}`)
@@ -45,6 +53,7 @@ export async function destroyed() {
     equal(await live('lost/db'), undefined, 'the secret after Cancel')
     await click(page, 'button', 'Recover this secret…')
     await page.getByRole('alertdialog').getByText('is saved as version 2').waitFor()
+    await keepLoaded(page).check()
     await confirm(page, 'Recover')
     await page.getByText('Recovered as version 2.').waitFor()
     equal(await live('lost/db'), 'the-lost-password', 'the recovered secret')
@@ -99,6 +108,8 @@ export async function uploaded() {
     await page.getByRole('link', { name: 'auth/robots/role/' }).waitFor()
     await wideAndNarrow(page, 'recover-loaded')
     await folder(page, names)
+    await unloadAll()
+    await loadByApi(buffer) // someone else's snapshot survives recoveries, page loads and a closed tab
     await others(page)
     await inNamespace(page)
     await page.close()
@@ -121,6 +132,7 @@ async function folder(page, names) {
   await eventually(() => dialog.getByRole('listitem').allInnerTexts(), [`shop/deep/${markup}`, 'shop/gone', 'shop/strict'], 'what would be recovered')
   equal(await live('shop/gone'), undefined, 'a secret before the confirmation')
   await both(page, 'recover-folder-confirm')
+  await keepLoaded(page).check()
   await confirm(page, 'Recover')
   await page.getByText('Recovered 3 secrets.').waitFor()
   await wideAndNarrow(page, 'recover-folder')

@@ -7,11 +7,10 @@ import { auto, watchStatus, wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
 import { api, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
 import { field } from './records.mjs'
-import { banner, click, live, load, put, unloadAll } from './recover.mjs'
+import { banner, click, live, load, loaded, put, unloadAll } from './recover.mjs'
 
 const take = async () => (await api('POST', `${auto}/run/hourly`)).data.url
 const loadSnapshot = async (url) => (await api('POST', `${auto}/snapshot-load/hourly`, { url })).data.snapshot_id
-const loaded = () => api('GET', `${load}?list=true`).then((r) => r.data.keys, (e) => { check(e.message.includes(': 404'), e.message); return [] })
 const rows = (page) => page.getByRole('region', { name: 'Changes of the secret' }).locator('tbody tr')
 const summary = (page) => rows(page).evaluateAll((all) => all.map(({ cells }) => `${cells[1].textContent.trim()}: ${cells[2].textContent}`.replace(/^(not checked).*/, '$1')))
 
@@ -81,8 +80,8 @@ export const changes = withSchedule(async () => {
   await click(page, 'button', 'Recover this secret…')
   await confirm(page, 'Recover')
   await eventually(() => live('billing/db'), second.password, 'the recovered secret')
+  await eventually(loaded, [], 'loaded snapshots after the recovery')
 
-  await unloadAll()
   truncateSync(fileURLToPath(urls[2]), 500)
   await page.goto(`${nodes[1]}/ui/recover?schedule=hourly`)
   await search('secret/billing/db')
@@ -98,6 +97,9 @@ export const changes = withSchedule(async () => {
   await rows(page).nth(2).getByRole('button', { name: /^Load/ }).click()
   await eventually(() => page.getByLabel('Version in the snapshot').inputValue(), '1', 'the version to recover')
   await api('DELETE', 'secret/metadata/billing/db')
+  const { url } = (await api('GET', `${load}/${(await loaded())[0]}`)).data
+  await unloadAll()
+  await loadSnapshot(url) // the tab's own snapshot would not survive a page load
   await page.goto(page.url().replace('version=1', 'version=9'))
   await page.getByText('Version 9 is not in the snapshot').waitFor()
   check((await page.getByRole('link', { name: 'load one from another time' }).getAttribute('href')).includes('version=9'), 'the link drops the version')

@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useNavigate, useSearch } from '@tanstack/react-router'
+import { useBlocker, useNavigate, useSearch } from '@tanstack/react-router'
 import { type FormEvent, type ReactNode, useState } from 'react'
-import { list, raw, read, write } from '../../api/client'
+import { list, read, request, write } from '../../api/client'
 import { mounts, useSession } from '../../api/queries'
 import { Badge, Button, Empty, Note, Problem, Select, Table, TextField } from '../../kit'
 import { ActForm, bytes, Card, Loaded } from '../../kit/parts'
@@ -10,9 +10,10 @@ import { exactTime, When } from '../../kit/When'
 import { badPathHint, isBadPath } from '../secrets/kv'
 import { auto } from '../snapshots/plans'
 import { History } from './History'
+import { type Send, useLoad } from './ownSnapshot'
 import type { StoredSnapshot } from './periods'
 import { useScanning } from './scan'
-import { inRoot, isFolder, loadedSnapshot, loadPath, useMayInRoot, useWanted, wantedLink } from './snapshot'
+import { inRoot, isFolder, loadedSnapshot, loadPath, useMayInRoot, useMayUnload, useWanted, wantedLink } from './snapshot'
 import { sourcesOf } from './sources'
 
 const pageSize = 20
@@ -21,8 +22,16 @@ const pageSize = 20
 export function Choose() {
   const mayList = useMayInRoot(`${auto}/config`, 'list', 'sudo')
   const mayUpload = useMayInRoot(loadPath, 'update')
+  const mayUnload = useMayUnload()
+  const mayLoad = mayList || mayUpload
   return (
     <>
+      {mayLoad && mayUnload === false && (
+        <Note kind="warn">
+          Your token can load a snapshot, but not unload it. Nobody can load another until an administrator unloads yours. Unloading requires “delete” at{' '}
+          <code className="break">{loadPath}/*</code>.
+        </Note>
+      )}
       {mayList && <Scheduled />}
       {mayUpload && <Upload />}
       {mayList === false && mayUpload === false && (
@@ -69,12 +78,20 @@ function SecretPath() {
   )
 }
 
-/** Returns what to call after a load. It opens the secret that the user came for. */
-function useAfterLoad() {
+/** Returns a function that loads a snapshot, and opens the secret that the user came for. */
+function useLoadAndOpen() {
   const client = useQueryClient()
   const navigate = useNavigate()
   const wanted = useWanted()
-  return async () => {
+  const load = useLoad()
+  const [isLoading, setLoading] = useState(false)
+  // A tab that is closed during a load never learns which snapshot to unload.
+  useBlocker({ shouldBlockFn: () => false, enableBeforeUnload: isLoading })
+
+  return async (send: Send) => {
+    setLoading(true)
+    await load(send).finally(() => setLoading(false))
+
     const snapshot = await client.fetchQuery({ ...loadedSnapshot, staleTime: 0 })
     if (wanted && snapshot?.status === 'ready') await navigate(wantedLink(wanted))
   }
@@ -119,10 +136,10 @@ function Listing({ name }: { name: string }) {
   const accessor = session.kind === 'out' ? '' : session.who.accessor // another token must not see the values that this one read
   const [loading, setLoading] = useState('')
   const act = useAct()
-  const afterLoad = useAfterLoad()
+  const loadAndOpen = useLoadAndOpen()
   const load = (url: string) => {
     setLoading(url)
-    void act.run(() => write(`${auto}/snapshot-load/${name}`, { url }, inRoot).then(afterLoad))
+    void act.run(() => loadAndOpen((options) => write(`${auto}/snapshot-load/${name}`, { url }, options)))
   }
   const loadButton = (s: StoredSnapshot) =>
     mayLoad && (
@@ -193,7 +210,7 @@ function Upload() {
   const [file, setFile] = useState<File>()
   const wanted = useWanted()
   const scanning = useScanning()
-  const afterLoad = useAfterLoad()
+  const loadAndOpen = useLoadAndOpen()
   return (
     <Card
       title="Load a snapshot file"
@@ -212,7 +229,7 @@ function Upload() {
       <ActForm
         action="Load the file"
         disabled={!file || scanning}
-        onSubmit={() => raw('POST', loadPath, { ...inRoot, file, headers: { 'Content-Type': 'application/octet-stream' } }).then(afterLoad)}
+        onSubmit={() => loadAndOpen((options) => request('POST', loadPath, { ...options, file, headers: { 'Content-Type': 'application/octet-stream' } }))}
       >
         <div className="field">
           <label className="label" htmlFor="load-file">

@@ -1,12 +1,13 @@
 import './recover.css'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
+import { Link, useBlocker } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { remove } from '../../api/client'
 import { Button, Confirm, Empty, Icon, Loading, Note, PageHead, toast } from '../../kit'
 import { Loaded, Trail } from '../../kit/parts'
 import { When } from '../../kit/When'
-import { inRoot, type LoadedSnapshot, loadedSnapshot, loadPath, useMayInRoot, useMaySeeSnapshot } from './snapshot'
+import { disown, useIsOwn } from './ownSnapshot'
+import { inRoot, type LoadedSnapshot, loadedSnapshot, loadPath, useMayInRoot, useMaySeeSnapshot, useMayUnload } from './snapshot'
 import { type Source, useSource } from './sources'
 
 /** Renders `children` with the loaded snapshot, or with null, if the token may see it. */
@@ -28,6 +29,12 @@ export function WithSnapshot({ children }: { children: (snapshot: LoadedSnapshot
 
 /** Stays at the top of every page that shows data of a snapshot. */
 export function Banner({ snapshot }: { snapshot: LoadedSnapshot }) {
+  const isOwn = useIsOwn(snapshot.snapshot_id)
+  const mayUnload = useMayUnload()
+  const unloadsItself = isOwn && mayUnload === true
+  // A reload also unloads the snapshot, because a page cannot tell it from a closed tab.
+  useBlocker({ shouldBlockFn: () => false, enableBeforeUnload: unloadsItself })
+
   return (
     <section className="snapshot-banner" aria-label="Loaded snapshot">
       <Icon name="camera" />
@@ -36,6 +43,8 @@ export function Banner({ snapshot }: { snapshot: LoadedSnapshot }) {
           Snapshot of <When at={snapshot.taken_at ?? ''} />
         </b>
         . This is not live data.
+        {unloadsItself && ' It is unloaded when you leave Recover.'}
+        {isOwn && mayUnload === false && ' Your token cannot unload it. Ask an administrator to do that when you are done.'}
       </p>
       <Unload id={snapshot.snapshot_id} />
     </section>
@@ -59,6 +68,7 @@ export function Unload({ id }: { id: string }) {
           onClose={() => ask(false)}
           run={async (confirmed) => {
             await remove(`${loadPath}/${id}`, confirmed, inRoot)
+            disown(id)
             toast('Snapshot unloaded.')
             await client.invalidateQueries(loadedSnapshot)
             client.removeQueries({ queryKey: ['in-snapshot'] })
@@ -85,10 +95,9 @@ export function InSnapshot({ children, unloaded }: { unloaded?: ReactNode; child
     <WithSnapshot>
       {(snapshot) =>
         snapshot?.status !== 'ready' ? (
-          <div className="stack">
-            <Unavailable title="No snapshot is loaded">The snapshot was unloaded or has expired.</Unavailable>
-            {unloaded}
-          </div>
+          <Unavailable title="No snapshot is loaded" above={unloaded}>
+            {unloaded ? 'To recover more, load a snapshot again.' : 'The snapshot was unloaded or has expired.'}
+          </Unavailable>
         ) : (
           <div key={`${snapshot.snapshot_id} ${mount} ${path}`}>
             <Banner snapshot={snapshot} />
@@ -111,17 +120,20 @@ export function InSnapshot({ children, unloaded }: { unloaded?: ReactNode; child
   )
 }
 
-function Unavailable({ title, children }: { title: string; children: ReactNode }) {
+function Unavailable({ title, above, children }: { title: string; above?: ReactNode; children: ReactNode }) {
   return (
     <div>
       <PageHead title="Recover" />
-      <div className="card">
-        <Empty icon="camera" title={title}>
-          <p>{children}</p>
-          <Link className="button" to="/recover">
-            Back to Recover
-          </Link>
-        </Empty>
+      <div className="stack">
+        {above}
+        <div className="card">
+          <Empty icon="camera" title={title}>
+            <p>{children}</p>
+            <Link className="button" to="/recover">
+              Back to Recover
+            </Link>
+          </Empty>
+        </div>
       </div>
     </div>
   )

@@ -9,7 +9,7 @@ import { at, type Data, same, secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
 import { describeChange, type Period, type StoredSnapshot } from './periods'
 import { batchSize, type ScanTarget, useScan, useScanning } from './scan'
-import { loadPath, useMayInRoot } from './snapshot'
+import { loadPath, useMayUnload } from './snapshot'
 
 interface Props {
   target: ScanTarget
@@ -41,7 +41,7 @@ export function History({ listed, ...props }: Props & { listed: StoredSnapshot[]
 function Controls({ scan, target: { kv, path, version } }: { scan: ReturnType<typeof useScan>; target: ScanTarget }) {
   const [asking, ask] = useState(false)
   const scanning = useScanning()
-  const mayUnload = useMayInRoot(`${loadPath}/id`, 'delete')
+  const mayUnload = useMayUnload()
   const granted = useQuery(capabilities([at.data(kv, path)]))
   const mayRead = allows(granted.data?.[at.data(kv, path)], 'read', 'recover')
   const batch = scan.snapshots.slice(scan.done, scan.done + batchSize)
@@ -76,13 +76,7 @@ function Controls({ scan, target: { kv, path, version } }: { scan: ReturnType<ty
         )
       )}
       {asking && (
-        <Confirm
-          title={`Check ${counted(batch.length, 'snapshot')}?`}
-          action="Check"
-          look="primary"
-          onClose={() => ask(false)}
-          run={async (confirmed) => scan.start(confirmed)}
-        >
+        <Confirm title={`Check ${counted(batch.length, 'snapshot')}?`} action="Check" look="primary" onClose={() => ask(false)} run={async () => scan.start()}>
           The server loads and unloads each snapshot, newest first, and reads {bytes(batch.reduce((sum, s) => sum + s.size, 0))} in total. Meanwhile, others may
           be unable to load a snapshot. Live data does not change, and you can stop at any time.
         </Confirm>

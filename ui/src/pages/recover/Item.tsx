@@ -14,15 +14,22 @@ import { Diff } from '../secrets/Diff'
 import { at, type Data, type Secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
 import { Above, Denied, InSnapshot, type Place } from './Frame'
+import { KeepLoaded } from './KeepLoaded'
+import { unloadAfterRecovery } from './ownSnapshot'
 import { assertUnchanged, preview, type Result, recover } from './recovery'
 import { recordIn, type Source, versionsIn } from './sources'
 
 /** A secret, policy or role in the loaded snapshot. */
 export default function Item() {
-  return <InSnapshot>{(place) => <Shown {...place} />}</InSnapshot>
+  const [outcome, setOutcome] = useState<ReactNode>() // outlives the snapshot
+  return <InSnapshot unloaded={outcome}>{(place) => <Shown {...place} onRecovered={setOutcome} />}</InSnapshot>
 }
 
-function Shown(place: Place) {
+interface Props extends Place {
+  onRecovered: (outcome: ReactNode) => void
+}
+
+function Shown({ onRecovered, ...place }: Props) {
   const { snapshot, source, path } = place
   const wanted = Number(useSearch({ strict: false }).version) || undefined
   const [version, setVersion] = useState(wanted)
@@ -57,7 +64,7 @@ function Shown(place: Place) {
           {({ data }) =>
             data ? (
               <div className="stack" key={version}>
-                <RecoverItem {...place} data={data} version={version} newest={metadata?.current_version} />
+                <RecoverItem {...place} data={data} version={version} newest={metadata?.current_version} onRecovered={onRecovered} />
                 <Content source={source} name={name} data={data} />
               </div>
             ) : (
@@ -97,7 +104,7 @@ function Content({ source, name, data }: { source: Source; name: string; data: D
   )
 }
 
-function RecoverItem({ snapshot, source, path, data, version, newest }: Place & { data: Data; version?: number; newest?: number }) {
+function RecoverItem({ snapshot, source, path, data, version, newest, onRecovered }: Props & { data: Data; version?: number; newest?: number }) {
   const client = useQueryClient()
   const act = useAct()
   const [guard, dialog] = useGuard()
@@ -111,7 +118,12 @@ function RecoverItem({ snapshot, source, path, data, version, newest }: Place & 
       title: `Recover ${source.mount}${path}?`,
       action: 'Recover',
       look: live?.data && !source.v2 ? 'danger' : 'primary',
-      text: <Effect {...{ source, data, live, result }} version={conditions.version} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />,
+      text: (
+        <div className="stack">
+          <Effect {...{ source, data, live, result }} version={conditions.version} takenAt={snapshot.taken_at ?? ''} warnings={warnings ?? []} />
+          <KeepLoaded id={snapshot.snapshot_id} />
+        </div>
+      ),
     })
     await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {
@@ -120,6 +132,10 @@ function RecoverItem({ snapshot, source, path, data, version, newest }: Place & 
     warn(response.warnings)
     setDone(response.data)
     await client.invalidateQueries({ predicate: ({ queryKey: [name] }) => name !== 'in-snapshot', refetchType: 'none' })
+    if (!changed(response.data)) return
+
+    onRecovered(<Outcome result={response.data} source={source} path={path} />)
+    await unloadAfterRecovery()
   }
   return (
     <>
@@ -129,20 +145,24 @@ function RecoverItem({ snapshot, source, path, data, version, newest }: Place & 
         </Button>
       </div>
       {act.problem !== undefined && <Problem error={act.problem} />}
-      {done && (
-        <div role="status">
-          <Note kind={changed(done) ? 'good' : 'info'}>
-            {done.reason || outcomeText(done, source)}{' '}
-            {source.kind === 'secret' && (
-              <Link to="/secrets/$mount/show/$" params={{ mount: source.mount, _splat: path }}>
-                Open the live secret
-              </Link>
-            )}
-          </Note>
-        </div>
-      )}
+      {done && <Outcome result={done} source={source} path={path} />}
       {dialog}
     </>
+  )
+}
+
+function Outcome({ result, source, path }: { result: Result & { reason?: string }; source: Source; path: string }) {
+  return (
+    <div role="status">
+      <Note kind={changed(result) ? 'good' : 'info'}>
+        {result.reason || outcomeText(result, source)}{' '}
+        {source.kind === 'secret' && (
+          <Link to="/secrets/$mount/show/$" params={{ mount: source.mount, _splat: path }}>
+            Open the live secret
+          </Link>
+        )}
+      </Note>
+    </div>
   )
 }
 

@@ -7,6 +7,8 @@ import { Unsaved } from '../../kit/leaving'
 import { useAct } from '../../kit/useAct'
 import { When } from '../../kit/When'
 import type { Place } from './Frame'
+import { KeepLoaded } from './KeepLoaded'
+import { unloadAfterRecovery } from './ownSnapshot'
 import { listBelow, recoverMissing, type Tally } from './recovery'
 
 const secrets = (n: number) => counted(n, 'secret')
@@ -43,13 +45,18 @@ export function RecoverFolder({ snapshot, source, path, onDone }: Place & { onDo
             </p>
             <Lines label="Secrets to recover" lines={plan.recovered} />
             <Rest tally={plan} />
+            <KeepLoaded id={snapshot.snapshot_id} />
           </div>
         ),
       })
       onDone(undefined)
       setWriting(true)
       const made = await recoverMissing(folder, plan.recovered, progress, confirmed)
-      onDone({ ...made, kept: plan.kept + made.kept, empty: plan.empty, failures: [...plan.failures, ...made.failures] })
+      const failures = [...plan.failures, ...made.failures]
+      onDone({ ...made, kept: plan.kept + made.kept, empty: plan.empty, failures })
+
+      const isComplete = !made.interrupted && made.remaining.length === 0 && failures.length === 0
+      if (isComplete) await unloadAfterRecovery()
     } catch (e) {
       if (!signal.aborted) throw e
     } finally {

@@ -1,13 +1,12 @@
 import { useIsMutating, useMutation, useQueryClient } from '@tanstack/react-query'
 import { useBlocker } from '@tanstack/react-router'
 import { useEffect, useRef, useState } from 'react'
-import { read, remove, write } from '../../api/client'
+import { read, write } from '../../api/client'
 import { ApiError, explain } from '../../api/errors'
-import type { Confirmed } from '../../api/permits'
 import { session } from '../../api/session'
-import { toast } from '../../kit'
 import { type Kv, readSecret } from '../secrets/kv'
 import { auto } from '../snapshots/plans'
+import { type Load, unloadOwn, useLoad } from './ownSnapshot'
 import { addFinding, type Finding, type Period, type StoredSnapshot } from './periods'
 import { inRoot, loadedSnapshot, loadPath } from './snapshot'
 
@@ -22,11 +21,9 @@ export interface ScanTarget {
   version?: number
 }
 
-/** Loads a snapshot, reads the secret, and unloads the snapshot by its ID, so never one that someone else loaded. */
-async function inspect({ schedule, kv, path, version }: ScanTarget, url: string, signal: AbortSignal, confirmed: Confirmed): Promise<Finding> {
-  // A cancelled load would lose the ID. With an explicit token, not even a namespace switch cancels a request.
-  const uncancellable = { ...inRoot, token: session.token() }
-  let { data: loaded } = await write(`${auto}/snapshot-load/${schedule}`, { url }, uncancellable)
+/** Loads a snapshot, reads the secret, and unloads the snapshot. */
+async function inspect({ schedule, kv, path, version }: ScanTarget, url: string, signal: AbortSignal, load: Load): Promise<Finding> {
+  let loaded = await load((options) => write(`${auto}/snapshot-load/${schedule}`, { url }, options))
   const id = loaded.snapshot_id
   try {
     while (loaded.status === 'loading') {
@@ -36,9 +33,7 @@ async function inspect({ schedule, kv, path, version }: ScanTarget, url: string,
     if (loaded.status !== 'ready') return { error: loaded.error || 'The snapshot failed to load.' }
     return await readSecret(kv, path, version, signal, id).then((secret) => ({ secret }), readFailure)
   } finally {
-    await remove(`${loadPath}/${id}`, confirmed, uncancellable)
-      .catch(() => remove(`${loadPath}/${id}`, confirmed, inRoot)) // the token may have been replaced
-      .catch(() => toast('A snapshot could not be unloaded. Unload it on the Recover page.', 'bad'))
+    await unloadOwn()
   }
 }
 
@@ -64,6 +59,7 @@ export const useScanning = () => useIsMutating({ mutationKey }) > 0
 /** Reads a secret in one snapshot after another. Unmounting stops the scan, and drops the values. */
 export function useScan(target: ScanTarget, listed: StoredSnapshot[]) {
   const client = useQueryClient()
+  const load = useLoad()
   const [periods, setPeriods] = useState<Period[]>([])
   const [frozen, freeze] = useState<StoredSnapshot[]>() // the schedule adds and prunes snapshots meanwhile
   const [stopping, setStopping] = useState(false)
@@ -75,14 +71,14 @@ export function useScan(target: ScanTarget, listed: StoredSnapshot[]) {
     mutationKey,
     networkMode: 'always',
     gcTime: 0,
-    mutationFn: async (confirmed: Confirmed) => {
+    mutationFn: async () => {
       controller.current = new AbortController()
       const signal = AbortSignal.any([controller.current.signal, session.signal()])
       freeze(snapshots)
       try {
         for (const snapshot of snapshots.slice(done, done + batchSize)) {
           signal.throwIfAborted()
-          const finding = await inspect(target, snapshot.url, signal, confirmed).catch(snapshotFailure)
+          const finding = await inspect(target, snapshot.url, signal, load).catch(snapshotFailure)
           setPeriods((known) => addFinding(known, snapshot, finding))
         }
       } catch (e) {
@@ -94,7 +90,7 @@ export function useScan(target: ScanTarget, listed: StoredSnapshot[]) {
     },
   })
   const running = useScanning() && isPending // isPending is not updated while the page is hidden
-  // A closed tab cannot unload the snapshot.
+  // A tab that is closed during a load never learns which snapshot to unload.
   useBlocker({ shouldBlockFn: () => false, enableBeforeUnload: () => running })
   const stop = () => {
     setStopping(true)

@@ -2,7 +2,8 @@ import { queryOptions, useQuery } from '@tanstack/react-query'
 import { useSearch } from '@tanstack/react-router'
 import { list, read, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
-import { allows, type Capability, capabilities, useNamespace, useSession } from '../../api/queries'
+import { timeout } from '../../api/outage'
+import { allows, type Capability, capabilities, capabilityQuery, useNamespace, useSession } from '../../api/queries'
 
 export type { LoadedStatus as LoadedSnapshot } from '../../api/generated'
 
@@ -33,12 +34,8 @@ export function useMayInRoot(path: string, ...what: Capability[]): boolean | und
   const elsewhere = useNamespace() !== ''
   const foreign = session.kind === 'out' || session.who.home !== ''
   const here = useQuery({ ...capabilities([path]), enabled: !foreign && !elsewhere })
-  const root = useQuery({
-    queryKey: ['root-capabilities', path],
-    queryFn: async () => (await write('sys/capabilities-self', { paths: [path] }, inRoot)).data as Record<string, Capability[]>,
-    enabled: !foreign && elsewhere,
-    staleTime: 60_000,
-  })
+  const checkInRoot = async () => (await write('sys/capabilities-self', { paths: [path] }, { ...inRoot, timeout })).data as Record<string, Capability[]>
+  const root = useQuery({ ...capabilityQuery(['root-capabilities', path], checkInRoot), enabled: !foreign && elsewhere })
   const { data, error } = elsewhere ? root : here
   return foreign || (error && !data) ? false : data && allows(data[path], ...what)
 }
@@ -49,6 +46,8 @@ export function useMaySeeSnapshot() {
   const mayRead = useMayInRoot(`${loadPath}/id`, 'read')
   return mayList && mayRead
 }
+
+export const useMayUnload = () => useMayInRoot(`${loadPath}/id`, 'delete')
 
 /** The secret that the user came to recover. */
 export function useWanted(): { mount: string; path: string; version?: string } | undefined {
