@@ -33,17 +33,19 @@ export function csrCommand({ type, bits }: KeySpec) {
   return `openssl req -new -newkey ${newKey} -nodes${continued}-keyout app.key -out app.csr -subj /CN=${exampleName}`
 }
 
-export function certbotCommand(key: KeySpec, directoryUrl: string, needsEab: boolean) {
-  const keyFlags = {
-    rsa: `--key-type rsa --rsa-key-size ${key.bits}`,
-    ec: `--key-type ecdsa --elliptic-curve secp${key.bits}r1`,
-    ed25519: '--csr app.csr', // certbot cannot generate this type
-  }[key.type]
+/** Undefined if certbot needs a CSR. It lacks Ed25519, and would use RSA 8192 for its account key too, which fails to register. */
+function certbotKeyFlags({ type, bits }: KeySpec) {
+  if (type === 'ec') return `--key-type ecdsa --elliptic-curve secp${bits}r1`
+  if (type === 'rsa' && bits <= 4096) return `--key-type rsa --rsa-key-size ${bits}`
+  return undefined
+}
 
-  const lines = [`certbot certonly --standalone -d ${exampleName}`, keyFlags, `--server ${shellQuote(directoryUrl)}`]
+export function certbotCommand(key: KeySpec, directoryUrl: string, needsEab: boolean) {
+  const keyFlags = certbotKeyFlags(key)
+  const lines = [`certbot certonly --standalone -d ${exampleName}`, keyFlags ?? '--csr app.csr', `--server ${shellQuote(directoryUrl)}`]
   if (needsEab) lines.push('--eab-kid="$EAB_KEY_ID" --eab-hmac-key="$EAB_HMAC_KEY"')
 
   const certbot = lines.join(continued)
-  if (key.type !== 'ed25519') return certbot
+  if (keyFlags) return certbot
   return `${csrCommand(key)}${continued}-addext subjectAltName=DNS:${exampleName}\n${certbot}`
 }
