@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { timeField } from './timeField'
 import { ending, exactTime, withTimes } from './When'
 
 const day = 864e5
@@ -12,6 +13,20 @@ test('times in a message are formatted, and names are not', () => {
   const at = '2027-01-02T03:04:05Z'
   expect(withTimes(`2027-01-02: expired at ${at}.`)).toBe(`Jan 2, 2027 (UTC): expired at ${exactTime(at)}.`)
   for (const message of ['policy 2027-01-02 is unused', 'stored at 2027-01-02.snap', 'on 2027-13-45']) expect(withTimes(message)).toBe(message)
+})
+
+test('quoted text and impossible dates stay as they are', () => {
+  for (const message of ['The policy "valid until 2027-01-02 only" does not exist.', '2027-02-30']) expect(withTimes(message)).toBe(message)
+  expect(withTimes('"a\\"" expired on 2027-01-02, unlike "b".')).toBe('"a\\"" expired on Jan 2, 2027 (UTC), unlike "b".')
+})
+
+test('a certificate can be valid from before 1970', () => {
+  expect(exactTime('1950-06-15T12:00:00Z')).toContain('1950')
+})
+
+test('only the name makes a field a time', () => {
+  expect(timeField('description', '2027-01-02T03:04:05Z')).toBeUndefined()
+  expect(timeField('last_vault_rotation', '2027-01-02T03:04:05Z')).toBeDefined()
 })
 
 test('how far an end is', () => {

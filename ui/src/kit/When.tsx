@@ -14,16 +14,21 @@ const clock = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h
 
 const timestamp = /\d{4}-\d\d-\d\d(?:T\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))?/.source
 const wholeTimestamp = new RegExp(`^${timestamp}$`)
-/** A date inside a path, a file name or quotes is part of that name. */
-const timestampInSentence = new RegExp(`(?<=^|\\b(?:at|on|since|until|before|after) )(${timestamp})(?=[.,:;)]*(?: |$))`, 'g')
+const quoted = /"(?:[^"\\]|\\.)*"/.source
+/** A date inside a path, a file name or quotes is part of that name, and is not captured. */
+const timestampInSentence = new RegExp(`${quoted}|(?<=^|\\b(?:at|on|since|until|before|after) )(${timestamp})(?=[.,:;)]*(?: |$))`, 'g')
 
 const isDay = (at: string | number) => /^\d{4}-\d\d-\d\d$/.test(String(at))
 export const isTimestamp = (text: string) => wholeTimestamp.test(text) && !isDay(text)
 
+const goZeroTime = Date.parse('0001-01-01T00:00:00Z')
+
 /** Milliseconds since 1970. Returns undefined for an invalid time, and for Go's zero time. */
 function parseTime(at: string | number) {
-  const time = new Date(at).getTime()
-  return time >= 0 ? time : undefined
+  const date = new Date(at)
+  if (isDay(at) && date.getUTCDate() !== Number(String(at).slice(-2))) return undefined // Date turns February 30 into March 2
+
+  return date.getTime() > goZeroTime ? date.getTime() : undefined
 }
 
 /** The local time of day, such as 16:05:09. */
@@ -62,7 +67,7 @@ export function When({ at }: { at: string | number }) {
 }
 
 /** A message from the server, with its times in the format of `When`. */
-export const withTimes = (message: string) => message.replace(timestampInSentence, (at) => (parseTime(at) === undefined ? at : exactTime(at)))
+export const withTimes = (message: string) => message.replace(timestampInSentence, (match, at = '') => (parseTime(at) === undefined ? match : exactTime(at)))
 
 /** How far the end of what is good from `begin` until `end` is, in days: `at` and they are milliseconds since 1970. It warns when a tenth of that time or less is left. */
 export function ending(begin: number, end: number, at: number): { text: string; kind?: 'warn' | 'bad' } {
