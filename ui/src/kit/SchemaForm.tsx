@@ -1,15 +1,13 @@
 import './parts.css'
-import { lazy, Suspense } from 'react'
 import type { InputProps, Property, Schema } from '../api/schema'
 import { CheckField, counted, SecretField, Select, TextArea, TextField } from '.'
 import { isPem, isPrivateKey, isSecret, type Values } from './fields'
+import PolicyField from './PolicyField'
 import { SecretArea } from './SecretArea'
 import { words } from './text'
 
 export { current, initial, isSecret, toBody, type Values } from './fields'
 export { words } from './text'
-
-const PolicyField = lazy(() => import('./PolicyField'))
 
 interface Props {
   schema: Schema
@@ -53,12 +51,7 @@ function Input({ property: p, tall, ...props }: InputProps & { property: Propert
   if (isPrivateKey(field)) return <SecretArea {...common} />
   if (p.enum) return <Select {...props} options={choices(p.enum, value, p.default, props.required, p.labels)} />
   if (isPem(field)) return <TextArea {...props} rows={3} code placeholder={p.example ?? '-----BEGIN CERTIFICATE-----'} />
-  if (p.type === 'array' && /(^|_)policies$/.test(field))
-    return (
-      <Suspense>
-        <PolicyField {...props} />
-      </Suspense>
-    )
+  if (p.type === 'array' && /(^|_)policies$/.test(field)) return <PolicyField {...props} />
   if (p.type === 'array') return <TextArea {...common} rows={2} hint={`${hint} One per line.`} code />
   if (p.type === 'object') return <TextArea {...common} rows={3} hint={`${hint} As JSON.`} code />
   if (p.format === 'duration') return <TextField {...props} hint={`${hint} Such as ${p.example ?? '30m, 12h or 90d'}.`} code />
