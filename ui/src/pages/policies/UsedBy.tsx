@@ -102,7 +102,7 @@ export function UsageStatus({ usage }: { usage: Usage }) {
 export function UsageLimits({ usage }: { usage: Usage }) {
   return (
     <p className="small muted">
-      Only people, groups and roles that you may read are named.{' '}
+      Only people, groups and roles that you may read are named, and no token roles that match by glob.{' '}
       {usage.review ? '“In use” and “unused” also count service tokens, but not batch tokens.' : 'Tokens are not checked.'}
     </p>
   )
