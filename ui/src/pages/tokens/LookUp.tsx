@@ -35,7 +35,13 @@ export function LookUp({ given }: { given: string }) {
   }
   // biome-ignore lint/correctness/useExhaustiveDependencies: it was chosen in the list: there is nothing more to ask
   useEffect(() => {
-    if (given) void act.run(() => look(given))
+    if (!given) return
+
+    // This runs again whenever the tab is shown, so the form may have another token by now.
+    setBy('accessor')
+    setTexts((typed) => ({ ...typed, accessor: given }))
+    setFound(undefined)
+    void act.run(() => look(given))
   }, [])
   const t = found
   return (
