@@ -74,6 +74,8 @@ export default function PolicyField({ value, onChange, ...props }: Props) {
   }
 
   function onKeyDown(e: KeyboardEvent) {
+    const typesText = e.key.length === 1 || e.key === 'Unidentified' // Android's keyboards do not name their keys
+    if (typesText) setOpen(true)
     if (e.nativeEvent.isComposing) return
 
     switch (e.key) {
@@ -87,6 +89,9 @@ export default function PolicyField({ value, onChange, ...props }: Props) {
         e.preventDefault()
         add(options[active] ?? text)
         break
+      case 'Tab':
+        if (options[active]) add(options[active]) // the typed prefix may be the name of another policy
+        break
       case 'Escape':
         if (expanded) e.stopPropagation() // an enclosing dialog stays open
         close()
@@ -94,8 +99,6 @@ export default function PolicyField({ value, onChange, ...props }: Props) {
       case 'Backspace':
         if (text === '' && !e.repeat) remove(chips.at(-1))
         break
-      default:
-        if (e.key.length === 1) setOpen(true)
     }
   }
 

@@ -16,11 +16,11 @@ export const pathsAndHolders = () => withNamespace('usage', async () => {
   await post('sys/policies/acl/viewer', { policy: rule('sys/policies/acl', 'list') + rule('sys/policies/acl/old', 'read') })
   for (const type of ['userpass', 'approle']) await post(`sys/auth/${type}`, { type })
   await post('auth/userpass/users/ada', { password: 'correct horse', token_policies: ['billing'] })
-  const { entity_id } = (await post('auth/userpass/login/ada', { password: 'correct horse' })).auth
+  const { entity_id, accessor } = (await post('auth/userpass/login/ada', { password: 'correct horse' })).auth
   await post(`identity/entity/id/${entity_id}`, { name: 'Ada Lovelace' })
   await post('auth/approle/role/ci', { token_policies: ['billing'] })
   await post('identity/group', { name: 'finance', policies: ['billing'] })
-  const viewer = (await post('auth/token/create', { policies: ['viewer'] })).auth.client_token
+  const viewer = (await post('auth/token/create', { policies: ['viewer'] })).auth
 
   const page = await enter(keys.root, '/policies?namespace=usage')
   const billing = ['secret/data/billing/bank deny secret/data/billing/* read, update', 'finance group ci (approle) role Ada Lovelace']
@@ -40,9 +40,17 @@ export const pathsAndHolders = () => withNamespace('usage', async () => {
 
   await click(page, 'link', 'Tokens and leases')
   await page.getByRole('cell', { name: 'Ada Lovelace', exact: true }).waitFor()
-  await look(page, 'token-list')
 
-  const narrow = await enter(viewer, '/policies?namespace=usage')
+  const adasToken = page.getByRole('row', { name: 'Ada Lovelace' }).getByRole('button')
+  const input = page.getByRole('form', { name: 'Look up' }).getByRole('textbox')
+  await adasToken.click()
+  await input.fill(viewer.accessor)
+  await click(page, 'button', 'Look up')
+  await click(page, 'tab', 'All tokens')
+  await adasToken.click()
+  await eventually(() => input.inputValue(), accessor, 'the accessor above the token that Revoke acts on')
+
+  const narrow = await enter(viewer.client_token, '/policies?namespace=usage')
   await eventually(() => cells(narrow, 'old'), ['old/* read', 'Unknown'], 'an unused policy, without the review')
   equal(await cells(narrow, 'billing'), ['You may not read this policy', 'Unknown'], 'an unreadable policy')
   equal((await requests(narrow)).filter(({ status }) => status === 403), [], 'refused requests')
@@ -69,7 +77,10 @@ export const chooseWithChips = () => withNamespace('chips', async () => {
   equal(await chips(input), ['app'], 'Enter without a selection')
   await page.getByText('There is no policy called app yet').waitFor()
 
-  for (const key of ['b', 'ArrowDown', 'Enter']) await input.press(key)
+  for (const key of ['d', 'ArrowDown', 'Tab']) await input.press(key)
+  equal(await chips(input), ['app', 'default'], 'Tab on a suggestion')
+
+  for (const key of ['Backspace', 'b', 'ArrowDown', 'Enter']) await input.press(key)
   await input.click()
   await axe(page, 'suggested policies')
   await look(page, 'policy-chips')
