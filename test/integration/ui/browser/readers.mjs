@@ -18,7 +18,7 @@ export async function oneRowEach() {
   const policies = ['read-kv']
   const methods = { 'read-roles': 'approle', 'read-staff': 'userpass', 'read-guests': 'userpass' }
   await post('sys/mounts/read-kv', { type: 'kv', options: { version: '2' } })
-  await post('sys/policies/acl/read-kv', { policy: 'path "read-kv/*" { capabilities = ["read"] }' })
+  await post('sys/policies/acl/read-kv', { policy: 'path "read-kv/*" { capabilities = ["read"] }\npath "auth/token/create" { capabilities = ["update"] }' })
   for (const [mount, type] of Object.entries(methods)) await post(`sys/auth/${mount}`, { type })
 
   // None of these returns the secret's value.
@@ -47,11 +47,13 @@ export async function oneRowEach() {
   }
   await post(`identity/entity/id/${ada.entity_id}`, { name: 'Countess Lovelace' })
   for (const type of ['batch', 'batch']) await get(path, await tokenFrom('auth/token/create', { policies, type, ttl: '5m' }))
+  await get(path, (await post('auth/token/create', { display_name: 'deploy' }, ada.client_token)).auth.client_token)
   const { wrap_info } = await get(path, ada.client_token, { 'X-Vault-Wrap-TTL': '60' })
   await post('sys/wrapping/unwrap', {}, (await post('sys/wrapping/rewrap', { token: wrap_info.token })).wrap_info.token)
 
   const page = await enter(keys.root, `/secrets/read-kv%2F/readers/${name}`)
   await eventually(readersOn(page), [
+    'Countess Lovelace token-deploy: 1',
     'Countess Lovelace: 2 (1 wrapped)',
     'Holder of a wrapping token: 1 (1 unwrapped)',
     'ada (read-guests): 1',
@@ -66,7 +68,7 @@ export async function oneRowEach() {
   await both(page, 'readers-phone')
   await page.setViewportSize({ width: 1280, height: 820 })
 
-  await page.getByRole('button', { name: 'Countess Lovelace' }).click()
+  await page.getByRole('button', { name: 'Countess Lovelace', exact: true }).click()
   await both(page, 'readers-reads')
   await rowsOf(page, 'Reads').filter({ hasText: 'Read, version 2' }).getByRole('button').click()
   const detail = page.getByRole('dialog', { name: 'read read-kv/data/' })
@@ -76,10 +78,14 @@ export async function oneRowEach() {
 
   await page.getByRole('link', { name: 'Raw records' }).click()
   await eventually(() => rowsOf(page, 'Audit records').filter({ hasText: 'not found' }).count(), 3, 'reads that found nothing')
-  for (const [who, count] of [['Countess Lovelace', 2], ['billing (read-roles)', 3]]) {
+  const callersBySearch = {
+    'Countess Lovelace': ['Countess Lovelace', 'Countess Lovelace token-deploy', 'Countess Lovelace'],
+    'billing (read-roles)': Array(3).fill('billing (read-roles)'),
+  }
+  for (const [who, callers] of Object.entries(callersBySearch)) {
     await page.getByLabel('Who', { exact: true }).fill(who)
     await page.getByRole('button', { name: 'Search', exact: true }).click()
-    await eventually(() => rowsOf(page, 'Audit records').locator('[data-head="Who"]').allInnerTexts(), Array(count).fill(who), 'a search for the shown name')
+    await eventually(() => rowsOf(page, 'Audit records').locator('[data-head="Who"]').allInnerTexts(), callers, 'a search for the shown name')
   }
 
   for (const mount of Object.keys(methods)) await api('DELETE', `sys/auth/${mount}`)

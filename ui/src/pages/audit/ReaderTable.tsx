@@ -4,7 +4,7 @@ import { exactTime, When } from '../../kit/When'
 import type { AuditRecord } from './audit'
 import { Caller } from './Caller'
 import { Detail } from './Detail'
-import { type Read, type Reader, roleOf, tokenHash } from './reads'
+import { type Read, type Reader, rolesOf, tokenHash } from './reads'
 
 const pageSize = 50
 
@@ -23,9 +23,9 @@ export function ReaderTable({ readers }: { readers: Reader[] }) {
             cell: (reader) => (
               <div>
                 <button type="button" className="link break" onClick={() => setOpen(reader)}>
-                  <Name of={reader.last} />
+                  <Name of={reader.caller} />
                 </button>
-                <div className="reader-origin small muted break">{describeCaller(reader.last.record)}</div>
+                <div className="reader-origin small muted break">{describeReader(reader)}</div>
               </div>
             ),
           },
@@ -45,16 +45,16 @@ export function ReaderTable({ readers }: { readers: Reader[] }) {
   )
 }
 
-function Reads({ of: { last, reads }, onClose }: { of: Reader; onClose: () => void }) {
+function Reads({ of: reader, onClose }: { of: Reader; onClose: () => void }) {
   const [open, setOpen] = useState<AuditRecord>()
   return (
-    <Dialog title={counted(reads.length, 'read')} onClose={onClose} wide>
+    <Dialog title={counted(reader.reads.length, 'read')} onClose={onClose} wide>
       <p className="break">
-        <Name of={last} /> <span className="small muted">{describeCaller(last.record)}</span>
+        <Name of={reader.caller} /> <span className="small muted">{describeReader(reader)}</span>
       </p>
       <PagedTable
         label="Reads"
-        rows={reads}
+        rows={reader.reads}
         id={({ record }) => record.request.id}
         columns={[
           {
@@ -88,17 +88,18 @@ function PagedTable<T>({ rows, ...table }: ComponentProps<typeof Table<T>>) {
   )
 }
 
-function Name({ of: { record } }: { of: Read }) {
+function Name({ of: record }: { of: AuditRecord }) {
   const isAnonymous = !record.auth || record.auth.policies?.includes('response-wrapping')
   return isAnonymous ? 'Holder of a wrapping token' : <Caller of={record} />
 }
 
 /** Tells namesakes apart. */
-function describeCaller(record: AuditRecord) {
+function describeReader(reader: Reader) {
+  const record = reader.caller
   const origin = record.request.caller_origin === 'outside' ? ', from another namespace' : ''
   const entity = record.auth?.entity_id?.slice(0, 8)
-  const role = roleOf(record)
-  if (entity && role) return `Role ${role}, entity ${entity}${origin}`
+  const roles = rolesOf(reader).join(' or ')
+  if (entity && roles) return `Role ${roles}, entity ${entity}${origin}`
   if (entity) return `Entity ${entity}${origin}`
 
   const hash = tokenHash(record)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { AuditRecord } from './audit'
-import { readersOf } from './reads'
+import { readersOf, rolesOf } from './reads'
 
 const target = { namespace: 'org/team/', path: 'kv/data/pay' }
 const hash = (text: string) => `hmac-sha256:${text}`
@@ -65,4 +65,20 @@ test('an unwrap counts if it is of this secret, and by somebody else', () => {
   expect(kinds(wrap(hash('w')), unwrap(hash('w'), 'a'))).toEqual([['wrapped']])
   expect(kinds(wrap(hash('w')), unwrap(hash('x'), 'b'))).toEqual([['wrapped']])
   expect(kinds(wrap('redacted'), unwrap('redacted', 'b'))).toEqual([['wrapped']])
+})
+
+const readBy = (display_name: string, metadata = {}) => read({}, { auth: { entity_id: 'e', display_name, metadata } })
+
+test('a named token is not counted as its creator', () => {
+  expect(kinds(readBy('userpass-ada'), readBy('token-ci'), readBy('token-ci'))).toEqual([['read'], ['read', 'read']])
+})
+
+test('a login names a person, even if an unnamed token read last', () => {
+  const login = readBy('userpass-ada')
+  expect(readersOf([readBy('token'), login, readBy('token')], target).map((reader) => reader.caller)).toEqual([login])
+})
+
+test('a reader has the roles of its logins, but not of created tokens', () => {
+  const records = [readBy('jwt-repo', { role: 'test' }), readBy('jwt-repo', { role: 'deploy' }), readBy('token', { role: 'chosen' })]
+  expect(readersOf(records, target).map(rolesOf)).toEqual([['deploy', 'test']])
 })

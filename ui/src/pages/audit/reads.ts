@@ -1,4 +1,5 @@
 // Turns audit records into the readers of one secret.
+import { isCreatedToken, isNamedToken } from '../identity/actorName'
 import type { AuditRecord } from './audit'
 
 /** A secret's API path, and its namespace as records have it: "team/", or "" for the root. */
@@ -16,6 +17,8 @@ export interface Read {
 
 export interface Reader {
   id: string
+  /** The record that names the reader. A login's is preferred, because it still has a name after the entity is deleted. */
+  caller: AuditRecord
   last: Read
   /** Newest first. */
   reads: Read[]
@@ -54,16 +57,23 @@ function kindOf(record: AuditRecord, target: Target): ReadKind | undefined {
   return request.snapshot_id ? 'from a snapshot' : 'read'
 }
 
-/** The AppRole role of a login. A created token's metadata proves nothing. */
-export function roleOf({ auth }: AuditRecord) {
-  return /^token(-|$)/.test(auth?.display_name ?? '') ? undefined : auth?.metadata?.role_name
+/** A created token's metadata proves nothing. */
+const loginMetadata = ({ auth }: AuditRecord) => (isCreatedToken(auth?.display_name) ? undefined : auth?.metadata)
+
+/** The roles that a reader logged in with. AppRole records role_name, and Kubernetes and JWT record role. */
+export function rolesOf({ reads }: Reader) {
+  const roles = reads.map((read) => loginMetadata(read.record)).flatMap((metadata) => metadata?.role_name ?? metadata?.role ?? [])
+  return [...new Set(roles)].sort()
 }
 
-/** Names are not unique, so a reader is an entity, or else one token. Roles stay apart even if they share an entity. */
+/** Names are not unique, so a reader is an entity, or else one token. AppRole roles and named tokens stay apart even if they share an entity. */
 function readerId(record: AuditRecord) {
   const { auth } = record
-  const role = roleOf(record)
-  if (auth?.entity_id) return JSON.stringify(role ? [auth.entity_id, auth.display_name, role] : [auth.entity_id])
+  if (auth?.entity_id) {
+    const role = loginMetadata(record)?.role_name
+    const isApplication = role || isNamedToken(auth.display_name)
+    return JSON.stringify(isApplication ? [auth.entity_id, auth.display_name, role] : [auth.entity_id])
+  }
 
   return tokenHash(record) ?? JSON.stringify([auth?.display_name, auth?.token_issue_time, auth?.token_ttl, auth?.policies, auth?.metadata])
 }
@@ -106,7 +116,8 @@ export function readersOf(records: AuditRecord[], target: Target): Reader[] {
   const readers = new Map<string, Reader>()
   for (const read of reads) {
     const id = readerId(read.record)
-    const reader = readers.get(id) ?? { id, last: read, reads: [] }
+    const reader = readers.get(id) ?? { id, caller: read.record, last: read, reads: [] }
+    if (isCreatedToken(reader.caller.auth?.display_name)) reader.caller = read.record
     reader.reads.push(read)
     readers.set(id, reader)
   }

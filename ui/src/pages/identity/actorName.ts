@@ -15,10 +15,15 @@ const userMethods = ['userpass', 'ldap', 'github', 'oidc', 'jwt']
 /** A mount as it appears at the start of a display name. */
 const flatten = (mount: string) => mount.replaceAll('/', '-')
 
+/** Whether a token was created by another token, whose holder chose its metadata and the rest of its name. */
+export const isCreatedToken = (displayName = '') => /^token(-|$)/.test(displayName)
+
+/** Such a token inherits its creator's entity, but an application usually holds it. */
+export const isNamedToken = (displayName = '') => displayName.startsWith('token-')
+
 /** Names a login as labelOf names its entity: "userpass-ada" becomes "ada (userpass)". If in doubt, it returns the display name. */
 export function actorName({ displayName = '', metadata, path = '' }: Login, methods: Methods = {}): string {
-  // The creator of such a token chose its metadata and the rest of its name.
-  if (/^token(-|$)/.test(displayName)) return displayName
+  if (isCreatedToken(displayName)) return displayName
 
   const loginMount = /^auth\/(.+?)\/(login(\/|$)|oidc\/callback$)/.exec(path)?.[1]
   const candidates = loginMount ? [loginMount] : Object.keys(methods).map((mount) => mount.slice(0, -1))
