@@ -148,7 +148,7 @@ export async function hidesBrowsing() {
   const paths = async () => [...new Set(await rowsOf(page, 'Audit records').filter({ hasText: 'success' }).getByRole('button').allInnerTexts())].sort()
   await eventually(paths, ['auth/token/create', 'auth/token/lookup-self', 'browsed/metadata/pay', 'sys/mounts'], 'what is left')
   await both(page, 'audit-browsing')
-  await page.getByLabel('Hide my browsing').uncheck()
+  await page.getByLabel('Hide routine lookups').uncheck()
   await rowsOf(page, 'Audit records').filter({ hasText: 'sys/capabilities-self' }).first().waitFor()
 
   await page.close()

@@ -149,7 +149,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             </Check>
             {!filter.request && (
               <Check checked={quiet} onChange={setQuiet}>
-                Hide my browsing
+                Hide routine lookups
               </Check>
             )}
           </div>
@@ -169,7 +169,11 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             </Button>
           </div>
         </div>
-        {hidesBrowsing && <p className="small muted">Your lists and lookups from this browser are hidden. Reads of secrets, changes and errors always show.</p>}
+        {hidesBrowsing && (
+          <p className="small muted">
+            Hidden: your lookups from this browser, and everybody’s checks of their own access. Reads of secrets, changes and errors always show.
+          </p>
+        )}
       </form>
       <Incomplete reasons={missingNodes(allPages)} />
       <LogStarts pages={allPages} />

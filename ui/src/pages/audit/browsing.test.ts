@@ -71,3 +71,9 @@ test('a lookup of a public path is hidden only with the token of the viewer', ()
   const foreign = withToken('3', 'b', unchecked)
   expect(withoutBrowsing([withToken('1', 'a', record('read sys/mounts')), withToken('2', 'a', unchecked), foreign], viewer)).toEqual([foreign])
 })
+
+test.each(['update sys/capabilities-self', 'read sys/internal/ui/mounts/kv/a'])('%s by a colleague is hidden unless it fails', (line) => {
+  const check = record(line, { auth: { entity_id: 'colleague' } })
+  expect(withoutBrowsing([check], viewer)).toEqual([])
+  expect(withoutBrowsing([{ ...check, error: 'permission denied' }], viewer)).toHaveLength(1)
+})

@@ -1,4 +1,4 @@
-// Decides which records "Hide my browsing" hides. If in doubt, a record shows.
+// Decides which records "Hide routine lookups" hides. If in doubt, a record shows.
 import { browserHeader } from '../../api/browserId'
 import type { AuditRecord } from './audit'
 import { tokenHash } from './reads'
@@ -40,6 +40,9 @@ const methodReads = below('accounts certs config crls groups lookup-self map rol
 /** Lookups that the API takes as a POST. */
 const postedLookups = below(`sys/capabilities-self sys/internal/ui/search sys/access/(explain|explain-self|dry-run) sys/leases/lookup
   auth/token/lookup-accessor identity/lookup`)
+
+/** What every page of the UI, and every kv command, asks about its caller's own access. */
+const accessChecks = below('sys/capabilities-self sys/internal/ui/(mounts|namespaces|usable)')
 
 /** In KV version 1, these paths are secrets. There the log hashes numbers too, so a plain number identifies version 2. */
 function isKvLookup({ type, response }: AuditRecord, path: string) {
@@ -84,14 +87,16 @@ function isCaller({ token }: Viewer, { auth }: AuditRecord) {
   )
 }
 
-/** Removes the viewer's own lookups. A request is judged by its response, if that is among the records. */
+/** Removes the viewer's own lookups, and everybody's access checks. A request is judged by its response, if that is among the records. */
 export function withoutBrowsing(records: AuditRecord[], viewer: Viewer | undefined) {
   if (!viewer) return records
 
   // The record of a public path has no caller, only the hash of the token that was sent.
   const ownHashes = new Set(records.filter((r) => isCaller(viewer, r)).flatMap((r) => tokenHash(r) ?? []))
   const isOwn = (r: AuditRecord) => (r.auth ? isCaller(viewer, r) : ownHashes.has(tokenHash(r) ?? ''))
-  const isBrowsing = (r: AuditRecord) => r.request.headers?.[browserHeader]?.includes(viewer.browser) && isOwn(r) && isLookup(r)
+  const isFromViewer = (r: AuditRecord) => r.request.headers?.[browserHeader]?.includes(viewer.browser) && isOwn(r)
+  const isRoutine = (r: AuditRecord) => isFromViewer(r) || accessChecks.test(r.request.path)
+  const isBrowsing = (r: AuditRecord) => isRoutine(r) && isLookup(r)
 
   const responses = new Map(records.filter((r) => r.type === 'response').map((r) => [r.request.id, r]))
   return records.filter((r) => !isBrowsing(responses.get(r.request.id) ?? r))
