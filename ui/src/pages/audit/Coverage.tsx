@@ -29,7 +29,7 @@ export function LogStarts({ pages }: { pages: Page[] }) {
   return (
     <Note>
       <strong>The log covers only part of this period.</strong>
-      {[...latest].map(([id, message]) => (
+      {[...latest].sort().map(([id, message]) => (
         <div key={id}>{withTimes(message)}</div>
       ))}
     </Note>

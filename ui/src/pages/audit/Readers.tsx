@@ -67,6 +67,7 @@ function Report({ path, period }: { path: string; period: string }) {
   if (results.some((result) => result.skipped_lines > 0)) gaps.push('Damaged or oversized records were skipped.')
   if (found.hasNextPage) gaps.push('The search stopped early, so older reads may be missing.')
   const isPartial = gaps.length > 0 || results.some((result) => result.log_starts.length > 0)
+  const device = results[0]?.device
   const total = readers.reduce((sum, reader) => sum + reader.reads.length, 0)
 
   return (
@@ -104,6 +105,7 @@ function Report({ path, period }: { path: string; period: string }) {
         )}
       </div>
       <p className="small muted">
+        {device && `Only the audit device ${device} was searched. `}
         Reads of copies are not included, such as an agent’s cache, a Kubernetes Secret or an earlier path.
         {scope.namespace !== '' && ' Only the root namespace can see exports, and who unwrapped a wrapped read.'}
       </p>
