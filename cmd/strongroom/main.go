@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/go-jose/go-jose/v4"
+
 	"github.com/strongroom/strongroom/internal/agent/pkill"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
@@ -21,7 +23,12 @@ import (
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
 )
 
+// maxJWKBits is OpenSSL's limit for RSA keys. go-jose's default of 4096 would lock out the users of an issuer with a larger key.
+const maxJWKBits = 16384
+
 func main() {
+	jose.MaxRSAModulusBits = maxJWKBits
+
 	if name := filepath.Base(os.Args[0]); name == "pkill" || name == "pgrep" {
 		os.Exit(pkill.Main(name, os.Args[1:], os.Stdout, os.Stderr))
 	}

@@ -34,6 +34,16 @@ func newPipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
+// waitForBanner reads the output of a dev server until it is ready.
+func waitForBanner(t *testing.T, r *os.File) {
+	r.SetReadDeadline(time.Now().Add(time.Minute))
+	for word := ""; word != "production!"; { // the end of the banner
+		if _, err := fmt.Fscan(r, &word); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestClosedOutput(t *testing.T) {
 	r, w := newPipe(t)
 	r.Close()
@@ -62,12 +72,7 @@ func TestAuditOnClosedStdoutFailsClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Close()
-	r.SetReadDeadline(time.Now().Add(time.Minute))
-	for word := ""; word != "production!"; { // the end of the banner
-		if _, err := fmt.Fscan(r, &word); err != nil {
-			t.Fatal(err)
-		}
-	}
+	waitForBanner(t, r)
 	wantStatus := func(path string, want int) {
 		t.Helper()
 		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/v1/"+path, nil)

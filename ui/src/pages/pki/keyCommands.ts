@@ -33,7 +33,7 @@ export function csrCommand({ type, bits }: KeySpec) {
   return `openssl req -new -newkey ${newKey} -nodes${continued}-keyout app.key -out app.csr -subj /CN=${exampleName}`
 }
 
-/** Undefined if certbot needs a CSR. It lacks Ed25519, and would use RSA 8192 for its account key too, which fails to register. */
+/** Undefined if certbot needs a CSR. It lacks Ed25519, and would generate an RSA 8192 account key too, which is slow. */
 function certbotKeyFlags({ type, bits }: KeySpec) {
   if (type === 'ec') return `--key-type ecdsa --elliptic-curve secp${bits}r1`
   if (type === 'rsa' && bits <= 4096) return `--key-type rsa --rsa-key-size ${bits}`
