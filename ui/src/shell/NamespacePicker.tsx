@@ -16,7 +16,10 @@ export function NamespacePicker() {
     staleTime: 60_000,
   })
   if (state.kind === 'out' || (!here && !data?.length)) return null
-  const go = (path: string) => void navigate({ to: '/secrets', search: { namespace: path || undefined } })
+  const go = (path: string) => {
+    const to = location.pathname.startsWith('/ui/recover') ? '/recover' : '/secrets' // leaving Recover would unload the snapshot
+    void navigate({ to, search: { namespace: path || undefined } })
+  }
   const { home } = state.who
   const above = isWithin(here, home) ? parentsOf(here).filter((p) => isWithin(p, home)) : [home]
   const entries = [

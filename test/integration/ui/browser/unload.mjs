@@ -1,7 +1,8 @@
 // The UI unloads the snapshot that it loaded, and no other.
 import { wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
-import { api, enter, equal, eventually, keys, tokenWith } from './lib.mjs'
+import { api, enter, equal, eventually, keys, signIn, tokenWith } from './lib.mjs'
+import { withNamespace } from './pki-lib.mjs'
 import { banner, click, keepLoaded, load, loadByApi, loaded, takeSnapshot, unloadAll } from './recover.mjs'
 
 const isUnloaded = (when) => eventually(loaded, [], `loaded snapshots after ${when}`)
@@ -23,7 +24,14 @@ export async function ownSnapshot() {
     const buffer = await takeSnapshot()
     for (const path of paths) await api('DELETE', path)
 
-    const page = await enter(keys.root)
+    const { auth } = await api('POST', 'auth/token/create', {})
+    let page
+    await withNamespace('unload-tenant', async () => {
+      page = await enter(auth.client_token, '/recover')
+      await upload(page, buffer)
+      await switchNamespaces(page)
+    })
+    await signInAgain(page, auth.client_token)
     await finished(page, buffer)
     await abandoned(page, buffer)
     await withFewRights(buffer)
@@ -33,14 +41,32 @@ export async function ownSnapshot() {
   }
 }
 
+async function switchNamespaces(page) {
+  for (const [entry, namespace] of [['unload-tenant', 'unload-tenant'], ['Up to root', 'root']]) {
+    await page.getByRole('button', { name: /^Namespace/ }).click()
+    await click(page, 'menuitem', entry)
+    await page.getByRole('button', { name: `Namespace ${namespace}` }).waitFor()
+    await banner(page).waitFor()
+  }
+}
+
+/** The snapshot stays loaded for the recoveries that follow. */
+async function signInAgain(page, token) {
+  await page.route('**/v1/unload?*', async (route) => {
+    await api('POST', 'auth/token/revoke', { token })
+    await route.continue()
+  }, { times: 1 })
+  await Promise.all([page.waitForResponse((r) => r.request().method() === 'DELETE'), click(page, 'link', 'unload/')])
+  await signIn(page, keys.root)
+  await click(page, 'link', 'Snapshot')
+}
+
 async function finished(page, buffer) {
-  await upload(page, buffer)
   for (const [name, keep] of [['one', true], ['two', false]]) {
     await click(page, 'link', 'unload/')
     await click(page, 'link', name)
     await click(page, 'button', 'Recover this secret…')
     await keepLoaded(page).setChecked(keep)
-    if (keep) await wideAndNarrow(page, 'recover-keep')
     await confirm(page, 'Recover')
     await page.getByText(/^Recovered/).waitFor()
   }
@@ -60,8 +86,19 @@ async function finished(page, buffer) {
 
 async function abandoned(page, buffer) {
   await upload(page, buffer)
-  await goTo(page, 'Secrets')
+  await api('POST', 'unload/one', { a: 'changed' })
+  await click(page, 'link', 'unload/')
+  await click(page, 'link', 'one')
+  await click(page, 'button', 'Recover this secret…')
+  await keepLoaded(page).check()
+  await page.route('**/v1/unload/one', async (route) => {
+    await goTo(page, 'Secrets')
+    await page.getByRole('heading', { name: 'Secrets', level: 1 }).waitFor()
+    await route.continue()
+  }, { times: 1 })
+  await confirm(page, 'Recover')
   await isUnloaded('leaving')
+  equal((await api('GET', 'unload/one')).data, { a: 'b' }, 'the secret whose recovery was in flight')
 
   await upload(page, buffer)
   await unloadAll()

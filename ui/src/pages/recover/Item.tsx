@@ -15,7 +15,7 @@ import { at, type Data, type Secret } from '../secrets/kv'
 import { Values } from '../secrets/Values'
 import { Above, Denied, InSnapshot, type Place } from './Frame'
 import { KeepLoaded } from './KeepLoaded'
-import { unloadAfterRecovery } from './ownSnapshot'
+import { keepLoadedDuring, unloadAfterRecovery } from './ownSnapshot'
 import { assertUnchanged, preview, type Result, recover } from './recovery'
 import { recordIn, type Source, versionsIn } from './sources'
 
@@ -125,8 +125,9 @@ function RecoverItem({ snapshot, source, path, data, version, newest, onRecovere
         </div>
       ),
     })
-    await assertUnchanged(target, live)
-    const response = await recover(target, conditions, confirmed).catch((e) => {
+
+    const recovery = assertUnchanged(target, live).then(() => recover(target, conditions, confirmed))
+    const response = await keepLoadedDuring(recovery).catch((e) => {
       throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret before you confirmed, so nothing was recovered. Try again.') : e
     })
     warn(response.warnings)

@@ -19,13 +19,15 @@ interface OwnSnapshot {
   mayUnload: boolean
   /** The user wants to recover more from it. */
   keep: boolean
-  hasFailedToUnload: boolean
+  /** Its recovery or scan has finished, so it is unloaded even while Recover is open. */
+  isFinished: boolean
+  hasWarned: boolean
   unloading?: Promise<void>
   onUnloaded: () => void
 }
 
 let own: OwnSnapshot | undefined
-let loading: Promise<unknown> | undefined
+const inFlight = new Set<Promise<unknown>>()
 const listeners = new Set<() => void>()
 
 function setOwn(snapshot: OwnSnapshot | undefined) {
@@ -54,9 +56,19 @@ export function disown(id: string) {
 
 /** Unloads the snapshot that this tab loaded, if there is one. It reports a failure itself. */
 export async function unloadOwn() {
-  const snapshot = own
-  if (!snapshot) return
+  if (!own) return
 
+  own.isFinished = true
+  await unloadOnce(own)
+}
+
+/** Leaving Recover unloads the snapshot only after `work` has settled. */
+export function keepLoadedDuring<T>(work: Promise<T>) {
+  inFlight.add(work)
+  return work.finally(() => inFlight.delete(work))
+}
+
+async function unloadOnce(snapshot: OwnSnapshot) {
   snapshot.unloading ??= unload(snapshot)
   await snapshot.unloading
   snapshot.unloading = undefined
@@ -77,9 +89,9 @@ async function unload(snapshot: OwnSnapshot) {
     const needsSignIn = e instanceof ApiError && e.tokenGone
     if (!needsSignIn && !isOutage(e)) return giveUp(snapshot)
 
-    const next = needsSignIn ? 'Sign in again to unload it.' : 'This tab keeps trying.'
-    if (!snapshot.hasFailedToUnload) toast(`The snapshot could not be unloaded. ${next}`, 'bad')
-    snapshot.hasFailedToUnload = true
+    const next = needsSignIn ? 'Sign in again to use or unload it.' : 'This tab keeps trying to unload it.'
+    if (!snapshot.hasWarned) toast(`The snapshot may still be loaded. ${next}`, 'bad')
+    snapshot.hasWarned = true
     if (!needsSignIn) setTimeout(unloadIfAbandoned, retryDelay)
   }
 }
@@ -92,18 +104,16 @@ function giveUp({ id }: OwnSnapshot) {
 const isInUse = () => session.now().kind === 'in' && /^\/ui\/recover(\/|$)/.test(location.pathname)
 
 async function unloadIfAbandoned() {
-  if (!own) return
+  if (own) own.token = session.token() || own.token
+  await Promise.allSettled(inFlight)
 
-  own.token = session.token() || own.token
-  if (own.hasFailedToUnload || !isInUse()) await unloadOwn()
+  if (!own) return
+  if (own.isFinished || !isInUse()) await unloadOnce(own)
 }
 
 session.subscribe(unloadIfAbandoned)
 addEventListener('pagehide', unloadOwn)
-beforeRevoke.add(async () => {
-  await Promise.allSettled([loading])
-  await unloadIfAbandoned()
-})
+beforeRevoke.add(unloadIfAbandoned)
 
 /** A cancelled load would lose the snapshot's ID. */
 const loadOptions = { ...inRoot, uncancellable: true }
@@ -119,22 +129,25 @@ export function useLoad(): Load {
   const router = useRouter()
   const mayUnload = useMayUnload() !== false
 
-  return async (send) => {
-    if (!isWatchingRouter) router.subscribe('onResolved', unloadIfAbandoned)
-    isWatchingRouter = true
-
+  const loadAndOwn: Load = async (send) => {
     const token = session.token()
-    const response = send(loadOptions)
-    loading = response
-    const { data } = await response
+    const { data } = await send(loadOptions)
 
     const id = data.snapshot_id
     const onUnloaded = () => {
       client.setQueryData(loadedSnapshot.queryKey, (shown) => (shown?.snapshot_id === id ? null : shown))
       client.removeQueries({ queryKey: ['in-snapshot', id] })
     }
-    setOwn({ id, token, mayUnload, keep: false, hasFailedToUnload: false, onUnloaded })
-    await unloadIfAbandoned()
+    setOwn({ id, token, mayUnload, keep: false, isFinished: false, hasWarned: false, onUnloaded })
     return data
+  }
+
+  return async (send) => {
+    if (!isWatchingRouter) router.subscribe('onResolved', unloadIfAbandoned)
+    isWatchingRouter = true
+
+    const snapshot = await keepLoadedDuring(loadAndOwn(send))
+    await unloadIfAbandoned()
+    return snapshot
   }
 }
