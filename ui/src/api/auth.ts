@@ -21,8 +21,11 @@ export async function adopt(token: string, where: Where) {
   session.signIn(who, where.keep)
 }
 
+const refusedSession = 'Your session has ended: the server refused its token.'
+const refusedLogin = 'Your login succeeded, but its token cannot read auth/token/lookup-self. Ask an administrator to check its policies and bound CIDRs.'
+
 /** Like adopt, for a token that the user cannot type again. It retries until the server refuses the token, or the session drops it. */
-export async function adoptWithRetry(token: string, { namespace, page, keep }: Where) {
+export async function adoptWithRetry(token: string, { namespace, page, keep }: Where, refusalText = refusedLogin) {
   const isPending = () => session.pending()?.token === token
   session.setPending({ token, namespace }, keep)
 
@@ -34,7 +37,7 @@ export async function adoptWithRetry(token: string, { namespace, page, keep }: W
       session.signIn(who, keep)
     } catch (error) {
       if (!isPending()) return
-      if (isRefusal(error)) return session.lock('Your session has ended: the server refused its token.')
+      if (isRefusal(error)) return session.lock(refusalText)
       session.setPending({ token, namespace, error }, keep)
       await sleep(retryDelay)
     }
@@ -47,7 +50,21 @@ export async function restore() {
   const found = own ? { token: own, namespace: session.keptHome() } : await ask()
   if (!found || session.held() || session.now().kind !== 'out') return
 
-  void adoptWithRetry(found.token, { namespace: found.namespace, page: session.namespace(), keep: true })
+  void adoptWithRetry(found.token, { namespace: found.namespace, page: session.namespace(), keep: true }, refusedSession)
+}
+
+/** Looks up the session's token, and ends the session if the server refuses it. Returns the error of an outage. */
+export async function probeSession(): Promise<unknown> {
+  const token = session.token()
+  if (!token) return undefined
+
+  try {
+    await identify(token, session.home())
+  } catch (e) {
+    if (isOutage(e)) return e
+    if (isRefusal(e) && session.token() === token) session.lock(refusedSession)
+  }
+  return undefined
 }
 
 /** A link may name a namespace below the token's own, where the token may not look itself up. */

@@ -1,7 +1,7 @@
 import type { Answer, Engine, Formed, Known, Sent, Written } from './answers'
 import { browserHeader, browserId } from './browserId'
 import { hear } from './clock'
-import { ApiError, isOutage } from './errors'
+import { ApiError, isOutage, mayRefuseToken } from './errors'
 import type { Envelope as Around, Keys } from './generated'
 import { parse, stringify } from './json'
 import type { Operation } from './operations'
@@ -138,7 +138,7 @@ async function sendSignedIn(method: Method | 'DELETE', path: string, given: Opti
     const response = await send(method, path, options)
     if (response.ok) return response
     const error = await fail(response, path)
-    if (isOutage(error)) reportTrouble()
+    if (isOutage(error) || mayRefuseToken(error)) reportTrouble()
     if (used && options.token === undefined && (options.namespace ?? session.namespace()) === session.namespace())
       error.operation = operationOf(method, options)
     if (!error.tokenGone || options.token !== undefined || !used) throw error

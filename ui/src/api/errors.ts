@@ -33,7 +33,16 @@ export function isOutage(e: unknown) {
 }
 
 /** Whether the server itself rejected a request. Unlike a proxy, it always gives a reason. */
-export const isRefusal = (e: unknown) => e instanceof ApiError && [400, 403].includes(e.status) && e.texts.length > 0
+export const isRefusal = (e: unknown) => e instanceof ApiError && [400, 403, 404].includes(e.status) && e.texts.length > 0
+
+const tokenRefusals = [
+  /^permission denied$/, // outside the token's bound CIDRs; a policy's denial has another text
+  /the token's entity/,
+  /the namespace (does not exist|".*" is being deleted)/,
+]
+
+/** Whether the server may have refused the token itself. Only a lookup of the token can tell. */
+export const mayRefuseToken = (e: ApiError) => tokenRefusals.some((pattern) => pattern.test(e.message))
 
 // Servers list several errors as "2 errors occurred:\n\t* a\n\t* b\n\n".
 function plain(text: string) {

@@ -1,6 +1,6 @@
 import { QueryClient, QueryObserver } from '@tanstack/react-query'
 import { beforeEach, expect, test, vi } from 'vitest'
-import { restore } from './auth'
+import { adoptWithRetry, restore } from './auth'
 import { retryDelay, sleep, timeout } from './outage'
 import { capabilities } from './queries'
 import { session } from './session'
@@ -68,6 +68,14 @@ test('a refusal ends the session', async () => {
   await restore()
   await vi.advanceTimersByTimeAsync(retryDelay)
   expect([session.held(), session.kept()]).toEqual([undefined, null])
+})
+
+test('a late refusal of the previous token does not drop a new login', async () => {
+  serve(() => sleep(1000).then(validToken))
+  void adoptWithRetry('new', { namespace: '', page: '', keep: true })
+  void session.replaced('previous').catch(() => {})
+  await vi.advanceTimersByTimeAsync(timeout)
+  expect(session.token()).toBe('new')
 })
 
 test('a late response does not undo a sign-out', async () => {

@@ -10,7 +10,7 @@ export const retryDelay = 2000
 
 export const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
 
-/** Called when a request is slow, or fails as it would in an outage. */
+/** Called when a request is slow, or fails as it would in an outage or with a refused token. */
 export const troubleListeners = new Set<() => void>()
 
 export function reportTrouble() {

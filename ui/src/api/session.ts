@@ -152,7 +152,7 @@ class Session {
   /** Resolves when the session has another token than `gone`, which the server refused. */
   replaced(gone: string): Promise<void> {
     if (this.state.kind === 'in' && this.state.who.token !== gone) return Promise.resolve()
-    this.lock('Your session has ended: its token expired or was revoked.')
+    if (this.state.kind === 'in') this.lock('Your session has ended: its token expired or was revoked.')
     return new Promise((go, stop) => this.waiting.push({ since: gone, go, stop }))
   }
 

@@ -1,8 +1,8 @@
 import { notifyManager, type Query, type QueryClient, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { read } from '../api/client'
+import { probeSession } from '../api/auth'
 import { explain, isOutage } from '../api/errors'
-import { retryDelay, sleep, timeout, troubleListeners } from '../api/outage'
+import { retryDelay, sleep, troubleListeners } from '../api/outage'
 import { session } from '../api/session'
 import { Note } from '../kit'
 import './outage.css'
@@ -27,17 +27,6 @@ export function OutageBanner() {
   )
 }
 
-/** One failed request may be its own route's fault. It is an outage if the token cannot be looked up either. */
-async function probe(): Promise<unknown> {
-  if (!session.token()) return undefined
-  try {
-    await read('auth/token/lookup-self', { namespace: session.home(), timeout })
-    return undefined
-  } catch (e) {
-    return isOutage(e) ? e : undefined
-  }
-}
-
 /** Repeats the reads that failed or still hang. Writes are never repeated. */
 async function resumeQueries(client: QueryClient) {
   const stalled = new Set(client.getQueryCache().findAll({ type: 'active', predicate: ({ state }) => isOutage(state.error) || state.fetchStatus !== 'idle' }))
@@ -58,12 +47,13 @@ function useOutage() {
       if (isPolling) return
       isPolling = true
 
-      let error = await probe()
+      // One failed request may be its own route's fault. It is an outage if the token cannot be looked up either.
+      let error = await probeSession()
       const wasDown = !!error
       while (error && troubleListeners.has(poll)) {
         setOutage(error)
         await sleep(retryDelay)
-        error = await probe()
+        error = await probeSession()
       }
 
       isPolling = false

@@ -284,6 +284,7 @@ const parts = {
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
     ['outage: an open page, and the idle limit', outage.openPage],
     ['outage: a login, a new tab and signing out', outage.loginAndSignOut],
+    ['outage: a disabled entity and a deleted namespace are refusals', outage.refusals],
     ['role keys: PKI', roleKeys.pki],
     ['role keys: SSH', roleKeys.ssh],
     ['recover: the UI unloads its own snapshot', unload.ownSnapshot],

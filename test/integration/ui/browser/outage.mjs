@@ -1,6 +1,6 @@
 // Only a refusal of the token ends a session. An outage shows as an outage, and the page continues by itself.
 import { wideAndNarrow } from './backup.mjs'
-import { api, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
+import { api, both, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
 import { press, withNamespace } from './pki-lib.mjs'
 
 const lookup = '**/v1/auth/token/lookup-self'
@@ -28,7 +28,7 @@ export async function openPage() {
   await page.getByRole('link', { name: 'Policies', exact: true }).click()
   await page.getByText('The server is unavailable.').waitFor()
   await retryUntil(page, page.getByRole('button', { name: 'Try again' }).first())
-  await wideAndNarrow(page, 'outage-banner')
+  await both(page, 'outage-banner')
   await page.unrouteAll()
   await retryUntil(page, page.getByRole('link', { name: 'default', exact: true }))
   await page.getByText('The server is unavailable.').waitFor({ state: 'detached' })
@@ -63,8 +63,10 @@ export const loginAndSignOut = () => withNamespace('outage', async (prefix) => {
     await page.getByText('is locked').waitFor()
     await wideAndNarrow(page, 'outage-reload')
     const tab = await page.context().newPage()
-    await tab.goto(page.url())
-    await showsOutage(tab)
+    await until('the new tab has the session', async () => { // it waits only 300 ms for the other tab
+      await tab.goto(page.url())
+      return await tab.getByRole('heading', { level: 1 }).innerText() === 'The server is unavailable'
+    })
     await press(page, 'Sign out')
     await page.getByText('your token may still be valid').waitFor()
     await tab.getByText('You signed out in another tab.').waitFor()
@@ -75,6 +77,33 @@ export const loginAndSignOut = () => withNamespace('outage', async (prefix) => {
   await page.clock.fastForward(2000)
   await eventually(() => isValid(token), false, 'the token is valid after the outage')
 })
+
+/** The server does not call these tokens invalid. */
+export async function refusals() {
+  let page
+  const endsSession = async () => {
+    await page.evaluate(() => document.querySelector('nav a[href^="/ui/policies"]').click()) // a background request may have ended it already
+    await page.getByText('the server refused its token').waitFor()
+  }
+
+  await withNamespace('refusals', async (prefix) => {
+    await api('POST', `${prefix}sys/policies/acl/reader`, { policy: 'path "*" { capabilities = ["read", "list"] }' })
+    await api('POST', `${prefix}auth/token/roles/ada`, { allowed_entity_aliases: 'ada' })
+    const { auth } = await api('POST', `${prefix}auth/token/create/ada`, { policies: ['reader'], entity_alias: 'ada' })
+    const setDisabled = (disabled) => api('POST', `${prefix}identity/entity/id/${auth.entity_id}`, { disabled })
+    const openPage = async () => {
+      page = await enter(auth.client_token, '/secrets?namespace=refusals')
+      await page.getByRole('link', { name: 'Policies', exact: true }).waitFor()
+    }
+
+    await openPage()
+    await setDisabled(true)
+    await endsSession()
+    await setDisabled(false)
+    await openPage()
+  })
+  await endsSession()
+}
 
 /** Follows verdict.deadNode, and pauses the remaining standby. */
 export async function lostQuorum() {
