@@ -178,6 +178,7 @@ export async function moved() {
 /** A folder is renamed with all that is in it; what would be lost or overwritten stops it before anything is written. */
 export async function folder() {
   for (const name of ['a', 'deep/b']) for (const word of ['one', 'two']) await api('POST', `secret/data/old/${name}`, { data: { word } })
+  await api('POST', 'secret/metadata/old/deep/b', { max_versions: 20 })
   await api('POST', 'secret/data/other/a', { data: { theirs: '1' } })
   const page = await enter(keys.root, '/secrets/secret%2F/list/old/')
   await page.getByRole('button', { name: 'More about this folder' }).click()

@@ -1,10 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
+import { useMay } from '../../api/queries'
 import { Dialog, Segments, TextField, toast } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { ActForm } from '../../kit/parts'
-import type { Kv } from './kv'
+import { at, type Kv } from './kv'
 import { copySecret, moveQuestion, moveSecret } from './transfer'
 
 /** Copies a secret to another path of its engine, or moves it there. */
@@ -13,6 +14,7 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
   const navigate = useNavigate()
   const [to, setTo] = useState(path)
   const [what, setWhat] = useState<'copy' | 'move'>('copy')
+  const mayMove = useMay(at.metadata(kv, path), 'delete')
   const run = async (guard: Guard) => {
     const target = to.trim()
     if (what === 'copy') await copySecret(kv, path, target)
@@ -31,15 +33,17 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
         disabled={!to.trim() || to.trim() === path || /\/$|^\/|\/\//.test(to.trim())}
         onSubmit={run}
       >
-        <Segments
-          label="What to do"
-          value={what}
-          onChange={setWhat}
-          options={[
-            { value: 'copy', label: 'Copy' },
-            { value: 'move', label: 'Move or rename' },
-          ]}
-        />
+        {mayMove && (
+          <Segments
+            label="What to do"
+            value={what}
+            onChange={setWhat}
+            options={[
+              { value: 'copy', label: 'Copy' },
+              { value: 'move', label: 'Move or rename' },
+            ]}
+          />
+        )}
         <TextField
           label="New path"
           hint={`Relative to ${kv.mount}. ${kv.v2 ? 'All readable versions are copied.' : ''}`}

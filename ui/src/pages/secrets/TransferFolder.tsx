@@ -1,11 +1,12 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useRef, useState } from 'react'
+import { useMay } from '../../api/queries'
 import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
 import { transferFolder } from './folder'
-import { asFolder, badPathHint, isBadPath, type Kv } from './kv'
+import { asFolder, at, badPathHint, isBadPath, type Kv } from './kv'
 import { moveQuestion } from './transfer'
 
 /** Copies or moves a folder, or `only` some of its secrets. It shows its progress, and can be stopped. */
@@ -14,7 +15,8 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
   const navigate = useNavigate()
   const [typed, setTyped] = useState(folder)
   const [what, setWhat] = useState<'copy' | 'move'>('copy')
-  const [at, setAt] = useState<{ step: string; done: number; of: number }>()
+  const mayMove = useMay(at.metadata(kv, folder + (only?.[0] ?? 'new-secret')), 'delete')
+  const [progress, setProgress] = useState<{ step: string; done: number; of: number }>()
   const stop = useRef<AbortController>(undefined)
   const act = useAct()
   const [guard, dialog] = useGuard()
@@ -26,7 +28,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
     const control = new AbortController()
     stop.current = control
     try {
-      const count = await transferFolder(kv, folder, to, move, { signal: control.signal, only, tell: (step, done, of) => setAt({ step, done, of }) })
+      const count = await transferFolder(kv, folder, to, move, { signal: control.signal, only, tell: (step, done, of) => setProgress({ step, done, of }) })
       toast(`${counted(count, 'secret')} ${what === 'copy' ? 'copied' : 'moved'} to ${to || kv.mount}`)
       onClose()
       void navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: to } })
@@ -34,7 +36,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
       if (!control.signal.aborted) throw e
       throw new Error(`Stopped. No secret was lost. To continue, choose ${what === 'copy' ? 'Copy' : 'Move'} again.`)
     } finally {
-      setAt(undefined)
+      setProgress(undefined)
       await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
     }
   }
@@ -48,15 +50,17 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
           void act.run(run)
         }}
       >
-        <Segments
-          label="What to do"
-          value={what}
-          onChange={setWhat}
-          options={[
-            { value: 'copy', label: 'Copy' },
-            { value: 'move', label: 'Move or rename' },
-          ]}
-        />
+        {mayMove && (
+          <Segments
+            label="What to do"
+            value={what}
+            onChange={setWhat}
+            options={[
+              { value: 'copy', label: 'Copy' },
+              { value: 'move', label: 'Move or rename' },
+            ]}
+          />
+        )}
         <TextField
           label="New folder"
           hint={`Relative to ${kv.mount}. ${kv.v2 ? 'All readable versions are copied.' : ''}`}
@@ -67,9 +71,9 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
           code
           autoFocus
         />
-        {at && (
+        {progress && (
           <p role="status">
-            <progress value={at.done} max={at.of} aria-label="Progress" /> {at.step} {at.done + 1} of {at.of}
+            <progress value={progress.done} max={progress.of} aria-label="Progress" /> {progress.step} {progress.done + 1} of {progress.of}
           </p>
         )}
         {act.problem !== undefined && <Problem error={act.problem} />}

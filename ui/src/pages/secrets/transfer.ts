@@ -11,7 +11,8 @@ export async function copySecret(kv: Kv, from: string, to: string) {
   const about = await settings(kv, from)
   const versions = readable(about)
   if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete a version first.`)
-  await writeIn('kv-v2', kv.mount, `metadata/${to}`, carried(about), checked)
+  // An editor may not write metadata, and default settings need no write.
+  if (!same(carried(about), defaultSettings)) await writeIn('kv-v2', kv.mount, `metadata/${to}`, carried(about), checked)
   for (const [written, version] of versions.entries()) {
     const { data } = await readSecret(kv, from, version)
     await writeSecret(kv, to, data ?? {}, written)
@@ -29,7 +30,7 @@ export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Co
 
 export const moveQuestion = (from: string, to: string) => ({
   title: `Move ${from} to ${to}?`,
-  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail.',
+  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path.',
   action: 'Move',
 })
 
@@ -58,6 +59,8 @@ export async function isCopy(kv: Kv, from: string, to: string): Promise<boolean>
 export const exists = async (kv: Kv, path: string) => !(await ifFree(at.metadata(kv, path)))
 
 const settings = (kv: Kv, path: string): Promise<Metadata> => request<{ data: Metadata }>('GET', at.metadata(kv, path)).then((a) => a.data)
+
+const defaultSettings = { custom_metadata: {}, max_versions: 0, cas_required: false, delete_version_after: '0s' }
 
 const carried = ({ custom_metadata, max_versions, cas_required, delete_version_after, rotate_after, expires_at }: Metadata) => ({
   custom_metadata: custom_metadata ?? {},
