@@ -71,7 +71,7 @@ export const folder = withGrace(async (grace) => {
   const page = await enter(keys.root, '/secrets/granted%2F/list/billing/')
   await giveAccess(page, 'Grace', 'Editor')
   check(await isAllowed(grace, 'POST', 'granted/data/billing/db', { data: { password: 'y' } }), 'an editor cannot write')
-  for (const [method, path] of [['POST', 'destroy/billing/db'], ['POST', 'metadata/billing/db'], ['DELETE', 'metadata/billing/db'], ['GET', 'data/payroll/db'], ['GET', 'metadata?list=true']]) {
+  for (const [method, path] of [['POST', 'destroy/billing/db'], ['POST', 'metadata/billing/db'], ['DELETE', 'metadata/billing/db'], ['GET', 'data/payroll/db'], ['GET', 'metadata?list=true'], ['GET', 'metadata/billing?scan=true']]) {
     equal(await isAllowed(grace, method, `granted/${path}`), false, `${method} ${path}`)
   }
 
@@ -81,11 +81,23 @@ export const folder = withGrace(async (grace) => {
   await hers.getByRole('tab', { name: 'Access' }).click()
   await hers.getByText('To see who else has access').waitFor()
   equal(await button(hers, 'Give access').count(), 0, 'her buttons')
+
+  await button(hers, 'More about this secret').click()
+  await hers.getByRole('menuitem', { name: 'Copy or move' }).click()
+  await hers.getByLabel('New path').fill('billing/copy')
+  equal(await button(hers, 'Move or rename').count(), 0, 'offers to move')
+  await button(hers.getByRole('dialog'), 'Copy').click()
+  await hers.getByText('copied to billing/copy').waitFor()
   await hers.close()
 
-  const viewer = await giveAccess(page, 'Grace', 'Viewer')
-  equal(await policiesOf('identity/entity/name/Grace'), [viewer], 'her policies after a change of level')
   await button(page, 'Give access').click()
+  await choose(page, 'Grace', 'Viewer')
+  await page.getByText('This replaces their access as editor.').waitFor()
+  const viewer = await dialogOf(page).locator('code').first().innerText()
+  await submit(page)
+  await page.getByText('Grace is now a viewer.').waitFor()
+  equal(await policiesOf('identity/entity/name/Grace'), [viewer], 'her policies after a change of level')
+
   await choose(page, 'finance (group)', 'Editor')
   await page.getByText('Assigns the existing policy').waitFor()
   await inspect(page, 'grant-preview')
@@ -137,6 +149,11 @@ export const guards = withGrace(async () => {
   await insist()
   await page.getByText('is now a viewer, but cannot read here').waitFor()
 
+  // The grant outlives the secret.
+  await api('DELETE', 'granted/metadata/billing/db')
+  await page.reload()
+  await page.getByText('There is no secret here').waitFor()
+  await button(page, 'Give access').click()
   await remove(page, 'finance (group)')
   await page.getByText('may still have some access through granted-login').waitFor()
   equal([await stored(), await policiesOf('identity/group/name/finance')], [widened, ['granted-deny']], 'what others wrote')
@@ -147,12 +164,16 @@ export async function fewRights() {
   await api('POST', 'sys/namespaces/granting', {})
   await api('POST', 'granting/sys/mounts/old', { type: 'kv' })
   await api('POST', `granting/old/${path}/db`, { password: 'x' })
-  await api('POST', 'granting/identity/entity/name/Grace', {})
+  await api('POST', 'granting/sys/auth/userpass', { type: 'userpass' })
+  await api('POST', 'granting/auth/userpass/users/grace', { password: 'correct horse' })
   await api('POST', 'granting/identity/group/name/finance', {})
   const token = await tokenWith({
     'granting/old/*': ['list'],
     'granting/sys/policies/acl/*': ['read', 'update', 'list'],
     'granting/identity/entity/*': ['read', 'update', 'list'],
+    'granting/identity/entity-alias': ['update'],
+    'granting/identity/lookup/entity': ['update'],
+    'granting/auth/userpass/users/*': ['read', 'list'],
     'granting/identity/group/*': ['list'],
   }, 'granting')
 
@@ -164,11 +185,12 @@ export async function fewRights() {
     await page.getByText('Not checked: some groups').waitFor()
     check(await button(dialogOf(page), 'Give access').isDisabled(), 'the button leads to a 403')
 
-    await choose(page, 'Grace', 'Viewer')
+    // She has never signed in, so she has no entity.
+    await choose(page, 'grace (userpass)', 'Viewer')
     await submit(page)
     await page.getByText('The result could not be checked').waitFor()
     await page.getByText('This list may be incomplete').waitFor()
-    const { auth } = await api('POST', 'granting/auth/token/create', { policies: await policiesOf('granting/identity/entity/name/Grace') })
+    const { auth } = await api('POST', 'granting/auth/userpass/login/grace', { password: 'correct horse' }, '')
     check(await isAllowed(auth.client_token, 'GET', `granting/old/${path}/db`), 'a viewer cannot read')
   } finally {
     for (const record of ['sys/namespaces/granting', 'sys/policies/acl/granting']) await api('DELETE', record)
@@ -181,7 +203,7 @@ export const listing = withGrace(async (grace) => {
   await retype(page.getByLabel('Text of the policy'), rule('granted/data/billing/*', 'read'))
   await page.getByRole('checkbox', { name: 'list' }).check()
   await page.getByText('No effect on this path: list.').waitFor()
-  await inspect(page, 'policy-listing')
+  if (shots) await inspect(page, 'policy-listing')
   await button(page, 'Allow listing').click()
   await button(page, 'Create').click()
   await button(page, 'Save policy').click()

@@ -3,10 +3,10 @@ import { useEffect, useRef, useState } from 'react'
 import { reportOptions } from '../../api/access'
 import { Dialog, Loading, Note } from '../../kit'
 import { Loaded } from '../../kit/parts'
-import { named, type Of } from '../identity/identity'
 import { checkGiven, checkRemoved } from './effect'
 import { GrantForm } from './GrantForm'
 import { GrantList } from './GrantList'
+import { listGrantees } from './grantees'
 import { findPolicies, type Grantee } from './grants'
 import { fullPath, type Level, specialPart, type Target } from './policy'
 import './grant.css'
@@ -39,34 +39,32 @@ function Grants({ target }: { target: Target }) {
     ...reportOptions,
     queryKey: ['grants', target, 'choices'],
     queryFn: async ({ signal }) => {
-      const listGrantees = async (of: Of): Promise<Grantee[]> => {
-        const all = await client.fetchQuery({ ...named(of), staleTime: 0 })
-        return all.map(({ id, name, label }) => ({ of, id, name, label: of === 'group' ? `${label} (group)` : label }))
-      }
-      const [policies, people, groups] = await Promise.all([findPolicies(target, signal), listGrantees('entity'), listGrantees('group')])
-      return { policies, grantees: [...people, ...groups] }
+      const [policies, grantees] = await Promise.all([findPolicies(target, signal), listGrantees(client)])
+      return { policies, grantees }
     },
   })
 
-  async function apply(next: Change, write: () => Promise<void>) {
+  async function apply(write: () => Promise<Grantee>, level?: Level) {
     setChange(undefined)
+
+    let grantee: Grantee
     try {
-      await write()
+      grantee = await write()
     } finally {
       // A write can succeed although its response is lost. Reads that are still in flight may predate it.
       await client.cancelQueries({ queryKey: ['grants'] })
       for (const key of ['identity', 'policies', 'access', 'capabilities', 'usable', 'grants']) void client.invalidateQueries({ queryKey: [key] })
     }
-    setChange(next)
+    setChange({ grantee, level })
   }
 
   return (
     <Loaded of={choices}>
       {(data) => (
         <div className="stack grants">
-          <GrantForm target={target} {...data} onGive={(grantee, level, write) => apply({ grantee, level }, write)} />
+          <GrantForm target={target} {...data} onGive={apply} />
           {change && <Result target={target} {...change} />}
-          <GrantList target={target} {...data} onRemove={(grantee, write) => apply({ grantee }, write)} />
+          <GrantList target={target} policies={data.policies} grantees={data.grantees.filter(({ user }) => !user)} onRemove={apply} />
         </div>
       )}
     </Loaded>

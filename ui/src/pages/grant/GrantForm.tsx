@@ -1,10 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { reportOptions } from '../../api/access'
+import type { Capability } from '../../api/queries'
 import { useGrants } from '../../api/useGrants'
 import { capital, Loading, Note, Segments, Select, TextField } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { ActForm, Snippet } from '../../kit/parts'
+import { userPath } from '../identity/people/person'
 import { predictEffect } from './effect'
 import { type Grantee, type GrantPolicy, giveAccess, granteePath, policyPath } from './grants'
 import { fullPath, isFolder, type Level, levels, newPolicyName, policyText, type Target } from './policy'
@@ -15,7 +17,7 @@ interface Props {
   target: Target
   grantees: Grantee[]
   policies: GrantPolicy[]
-  onGive: (grantee: Grantee, level: Level, write: () => Promise<void>) => Promise<void>
+  onGive: (write: () => Promise<Grantee>, level: Level) => Promise<void>
 }
 
 export function GrantForm({ target, grantees, policies, onGive }: Props) {
@@ -28,9 +30,9 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
   const name = useMemo(() => existing ?? newPolicyName(path, level), [existing, path, level])
   const policy = { name, text: policyText(target, level), isNew: !existing }
 
-  const written = grantee ? [granteePath(grantee), ...(existing ? [] : [policyPath(name)])] : []
-  const may = useGrants('', [policyPath(name), ...written])
-  const forbidden = may && written.find((apiPath) => !may(apiPath, 'read') || !may(apiPath, 'update'))
+  const needs = grantee ? requiredRights(grantee, policy) : []
+  const may = useGrants('', [policyPath(name), ...needs.map((need) => need.path)])
+  const forbidden = may && needs.find((need) => need.capabilities.some((capability) => !may(need.path, capability)))
 
   const { data: effect } = useQuery({
     ...reportOptions,
@@ -38,6 +40,7 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
     queryFn: (context) => grantee && predictEffect(target, grantee, level, context),
     enabled: !!grantee,
   })
+  const previous = intact.find((other) => other.level !== level && effect?.assigned.includes(other.name))
   const conflicts =
     effect?.conflicts.map((text) => (
       <p key={text} className="break">
@@ -52,7 +55,7 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
     }
 
     const replaced = intact.map((other) => other.name)
-    await onGive(grantee, level, () => giveAccess(grantee, policy, replaced))
+    await onGive(() => giveAccess(grantee, policy, replaced), level)
     setGrantee(undefined)
   }
 
@@ -74,12 +77,13 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
           <Snippet title="Policy" text={policy.text} plain />
           <p className="small muted">If Git or Terraform manages this {grantee.of === 'group' ? 'group' : 'person'}, its next sync may undo the change.</p>
           {!effect && <Loading what="Checking other policies" />}
+          {previous && <Note>This replaces their access as {previous.level}.</Note>}
           {conflicts.length > 0 && <Note kind="warn">{conflicts}</Note>}
           {!!effect?.unchecked.length && <Note>This policy overrides wider rules, even a deny. Not checked: {effect.unchecked.join(', ')}.</Note>}
           {forbidden && (
             <Note kind="warn">
               <p className="break">
-                You need read and update on <code>{forbidden}</code>.
+                You need {forbidden.capabilities.join(' and ')} on <code>{forbidden.path}</code>.
               </p>
             </Note>
           )}
@@ -89,9 +93,18 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
   )
 }
 
+function requiredRights(grantee: Grantee, policy: { name: string; isNew: boolean }) {
+  const need = (path: string, ...capabilities: Capability[]) => ({ path, capabilities })
+
+  const needs = [need(granteePath(grantee), 'read', 'update')]
+  if (policy.isNew) needs.push(need(policyPath(policy.name), 'read', 'update'))
+  if (grantee.user) needs.push(need(userPath(grantee.user), 'read'), need('identity/entity-alias', 'update'), need('identity/lookup/entity', 'update'))
+  return needs
+}
+
 function describeLevel(target: Target, level: Level) {
   const what = isFolder(target) ? 'secrets in this folder and its subfolders' : 'this secret'
-  if (level === 'viewer') return `Can read ${what}.`
+  if (level === 'viewer') return target.kv.v2 ? `Can read ${what}, including earlier versions.` : `Can read ${what}.`
   return target.kv.v2 ? `Can read, write, delete and undelete ${what}. Cannot destroy versions.` : `Can read and write ${what}. Cannot delete.`
 }
 

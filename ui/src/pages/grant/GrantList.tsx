@@ -15,7 +15,7 @@ interface Props {
   target: Target
   grantees: Grantee[]
   policies: GrantPolicy[]
-  onRemove: (grantee: Grantee, write: () => Promise<void>) => Promise<void>
+  onRemove: (write: () => Promise<Grantee>) => Promise<void>
 }
 
 export function GrantList({ target, grantees, policies, onRemove }: Props) {
@@ -70,7 +70,7 @@ export function GrantList({ target, grantees, policies, onRemove }: Props) {
         <Confirm
           title={`Remove access for ${removing.grantee.label}?`}
           action="Remove access"
-          run={(confirmed) => onRemove(removing.grantee, () => removeAccess(removing, confirmed))}
+          run={(confirmed) => onRemove(() => removeAccess(removing, confirmed))}
           onClose={() => setRemoving(undefined)}
         >
           <p className="break">

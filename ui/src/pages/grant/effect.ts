@@ -5,6 +5,7 @@ import type { Operation } from '../../api/operations'
 import { allows, capabilities } from '../../api/queries'
 import { session } from '../../api/session'
 import { isListing } from '../policies/kvPaths'
+import { overlaps } from '../policies/patterns'
 import { at } from '../secrets/kv'
 import { findConflicts } from './conflicts'
 import { type Grantee, granteePath } from './grants'
@@ -52,12 +53,12 @@ async function affectsListing(target: Target, signal: AbortSignal) {
 
 export async function predictEffect(target: Target, grantee: Grantee, level: Level, context: Context) {
   const report = await whoMay(target, 'read', context)
-  const { held, unchecked } = await readHeldRules(target, grantee, report ?? [], context.signal)
+  const { held, assigned, unchecked } = await readHeldRules(target, grantee, report ?? [], context.signal)
   if (!report) unchecked.push('open sessions')
 
   const lists = await affectsListing(target, context.signal)
   const granted = grantRules(target, level).map((rule) => ({ ...rule, supported: rule.supported.filter((capability) => lists || !isListing(capability)) }))
-  return { conflicts: findConflicts(granted, held), unchecked }
+  return { conflicts: findConflicts(granted, held), assigned, unchecked }
 }
 
 /** The rows about the grantee, including a person's users and tokens. */
@@ -85,8 +86,9 @@ export async function checkGiven(target: Target, grantee: Grantee, level: Level,
   }
 
   // The reports omit a deny inside the folder, and one that only a login adds.
-  const { conflicts } = await predictEffect(target, grantee, level, context)
-  return { kind: conflicts.length > 0 ? 'warn' : 'good', text: [`${given}.`, ...conflicts].join(' ') }
+  const { conflicts, unchecked } = await predictEffect(target, grantee, level, context)
+  const omitted = unchecked.length > 0 ? [`Not checked: ${unchecked.join(', ')}.`] : []
+  return { kind: conflicts.length > 0 ? 'warn' : 'good', text: [`${given}.`, ...conflicts, ...omitted].join(' ') }
 }
 
 export async function checkRemoved(target: Target, grantee: Grantee, context: Context): Promise<Outcome> {
@@ -96,7 +98,8 @@ export async function checkRemoved(target: Target, grantee: Grantee, context: Co
 
   // The reports omit access to a part of the folder.
   const { held, unchecked } = await readHeldRules(target, grantee, readers ?? [], context.signal)
-  const partial = new Set(held.filter((rule) => !rule.capabilities.includes('deny')).map((rule) => rule.policy))
+  const onTarget = held.filter((rule) => grantRules(target, 'editor').some((own) => overlaps(own.path, rule.path)))
+  const partial = new Set(onTarget.filter((rule) => !rule.capabilities.includes('deny')).map((rule) => rule.policy))
   const who = grantee.of === 'group' ? `members of ${grantee.name}` : grantee.label
   if (partial.size > 0) return { kind: 'warn', text: `Removed, but ${who} may still have some access through ${[...partial].join(', ')}.` }
 

@@ -4,8 +4,9 @@ import { limited } from '../../api/limit'
 import type { Confirmed } from '../../api/permits'
 import { find, ifFree, reread } from '../../api/records'
 import type { Of } from '../identity/identity'
-import { rules } from '../policies/rules'
-import { grantRules, type Level, levelInName, policyText, type Target } from './policy'
+import { type Login, userPath } from '../identity/people/person'
+import { entityOf } from '../identity/people/users'
+import { isPolicyFor, type Level, levelInName, policyText, type Target } from './policy'
 
 // A grant is a policy assigned to an entity or group. The API does not say who manages a policy, so none is ever edited or deleted here.
 
@@ -14,6 +15,8 @@ export interface Grantee {
   id: string
   name: string
   label: string
+  /** Set for a userpass user who has no entity yet. `id` is then a placeholder. */
+  user?: Login
 }
 
 export interface GrantPolicy {
@@ -42,9 +45,7 @@ export async function findPolicies(target: Target, signal: AbortSignal): Promise
     if (!level) return []
 
     const text = (await limited(signal, () => read(policyPath(name), { signal })).catch(ignoreMissing))?.data.policy ?? ''
-    const paths = grantRules(target, level).map((rule) => rule.path)
-    const namesTarget = rules(text)?.some((rule) => paths.includes(rule.path)) ?? true
-    return namesTarget ? [{ name, level, modified: text !== policyText(target, level) }] : []
+    return isPolicyFor(target, level, text) ? [{ name, level, modified: text !== policyText(target, level) }] : []
   }
 
   const names = await list('sys/policies/acl', { signal })
@@ -71,7 +72,20 @@ async function changePolicies(grantee: Grantee, remove: string[], add: string[])
   await write(granteePath(grantee), { policies: [...new Set([...kept, ...add])] }, checked)
 }
 
-/** Creates the policy if it `isNew`, and assigns it in place of the `replaced` ones. It is safe to repeat. */
+/** Without canonical_id, a new alias gets a new entity, and an existing alias keeps its own. */
+async function ensureEntity(grantee: Grantee): Promise<Grantee> {
+  const { user, label } = grantee
+  if (!user) return grantee
+
+  const { checked } = await reread(userPath(user))
+  await write('identity/entity-alias', { name: user.name, mount_accessor: user.mount_accessor }, checked)
+
+  const entity = await entityOf(user)
+  if (!entity) throw new Error(`${label} was removed meanwhile.`)
+  return { of: 'entity', id: entity.id, name: entity.name, label }
+}
+
+/** Creates the policy if it `isNew`, and assigns it in place of the `replaced` ones. It is safe to repeat, and returns the policy's holder. */
 export async function giveAccess(grantee: Grantee, { name, text, isNew }: { name: string; text: string; isNew: boolean }, replaced: string[]) {
   const free = isNew && (await ifFree(policyPath(name)))
   if (free) {
@@ -82,10 +96,15 @@ export async function giveAccess(grantee: Grantee, { name, text, isNew }: { name
   }
 
   try {
-    await changePolicies(grantee, replaced, [name])
+    const holder = await ensureEntity(grantee)
+    await changePolicies(holder, replaced, [name])
+    return holder
   } catch (cause) {
     throw new Error(`The policy exists, but may not be assigned to ${grantee.label}. You can safely try again. ${explain(cause).what}`, { cause })
   }
 }
 
-export const removeAccess = ({ grantee, policy }: Grant, _: Confirmed) => changePolicies(grantee, [policy.name], [])
+export async function removeAccess({ grantee, policy }: Grant, _: Confirmed) {
+  await changePolicies(grantee, [policy.name], [])
+  return grantee
+}

@@ -1,4 +1,5 @@
-import { isListing, kvCapabilities, type Section, sectionCapabilities } from '../policies/kvPaths'
+import { isListing } from '../policies/kvPaths'
+import { rules } from '../policies/rules'
 import type { Kv } from '../secrets/kv'
 
 export const levels = ['viewer', 'editor'] as const
@@ -23,18 +24,32 @@ export const isFolder = (target: Target) => fullPath(target).endsWith('/')
 /** The part of the path that a policy would not take literally. Policies have no way to escape it. */
 export const specialPart = (target: Target) => /\*|(?<=^|\/)\+(?=\/|$)|\{\{|\}\}|\$\{|\p{Cc}/u.exec(fullPath(target))?.[0]
 
+const onSecrets = ['create', 'read', 'update', 'patch', 'delete', 'recover', 'subscribe']
+const kvCapabilities = [...onSecrets, 'list', 'scan']
+
+/** The capabilities that have an effect in each section of a KV version 2 mount. */
+const sectionCapabilities = {
+  data: onSecrets,
+  metadata: kvCapabilities,
+  subkeys: ['read', 'recover'],
+  delete: ['update', 'subscribe'],
+  undelete: ['update', 'subscribe'],
+}
+type Section = keyof typeof sectionCapabilities
+
+// No grant has scan, because it shows the names in a subfolder despite a deny on that subfolder.
 // Existing grants are recognized by their text. After any change to it, they show as modified.
 
 const viewerSections: [Section, string[]][] = [
   ['data', ['read']],
-  ['metadata', ['read', 'list', 'scan']],
+  ['metadata', ['read', 'list']],
   ['subkeys', ['read']],
 ]
 
 // An editor cannot write metadata, because lowering max_versions destroys versions.
 const editorSections: [Section, string[]][] = [
   ['data', ['create', 'read', 'update', 'patch', 'delete']],
-  ['metadata', ['read', 'list', 'scan']],
+  ['metadata', ['read', 'list']],
   ['subkeys', ['read']],
   ['delete', ['update']],
   ['undelete', ['update']],
@@ -53,17 +68,26 @@ export function grantRules(target: Target, level: Level): GrantRule[] {
   if (!target.kv.v2) {
     // An editor cannot delete, because that is permanent in version 1.
     const capabilities = level === 'editor' ? ['create', 'read', 'update'] : ['read']
-    return [rule('', [...capabilities, 'list', 'scan'], kvCapabilities)]
+    return [rule('', [...capabilities, 'list'], kvCapabilities)]
   }
 
   const sections = level === 'editor' ? editorSections : viewerSections
   return sections.map(([section, capabilities]) => rule(`${section}/`, capabilities, sectionCapabilities[section]))
 }
 
+const header = (target: Target, level: Level) => `# Created by "Give access": ${level} of ${JSON.stringify(fullPath(target))}`
+
 export function policyText(target: Target, level: Level) {
-  const header = `# Created by "Give access": ${level} of ${JSON.stringify(fullPath(target))}`
   const lines = grantRules(target, level).map(({ path, capabilities }) => `path ${JSON.stringify(path)} { capabilities = ["${capabilities.join('", "')}"] }`)
-  return `${[header, ...lines].join('\n')}\n`
+  return `${[header(target, level), ...lines].join('\n')}\n`
+}
+
+/** Whether a policy was generated for the target, even if it was edited since. Paths such as a/b and a-b share a name prefix. */
+export function isPolicyFor(target: Target, level: Level, text: string) {
+  if (text.includes(header(target, level))) return true
+
+  const paths = grantRules(target, level).map((rule) => rule.path)
+  return rules(text)?.some((rule) => paths.includes(rule.path)) ?? true
 }
 
 function namePrefix(path: string, level: Level) {

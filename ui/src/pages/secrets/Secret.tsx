@@ -8,6 +8,7 @@ import { mayLeave } from '../../kit/leaving'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { WhyDenied } from '../../kit/WhyDenied'
+import { GiveAccess } from '../grant/GiveAccess'
 import { consumersOf } from '../kubernetes/consumers'
 import { ReadBy } from '../kubernetes/ReadBy'
 import { RecoverLink, useMayRecover } from '../recover/RecoverLink'
@@ -143,6 +144,8 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
             {kv.v2 ? 'New version' : 'Edit'}
           </Link>
         )}
+        {/* A grant outlives its secret, which then has no Access tab. */}
+        {missing && <GiveAccess kv={kv} path={path} />}
         {more.length > 0 && <Menu label="More about this secret" entries={more} />}
       </PageHead>
       {missing && !edit ? (
