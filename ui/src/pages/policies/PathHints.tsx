@@ -45,11 +45,5 @@ function Mistake({ kind, rule, ineffective, meant }: Hint) {
           {path} grants no listing. Listing a folder needs {ineffective.join(' and ')} on <code>{meant}</code>.
         </>
       )
-    case 'capability':
-      return (
-        <>
-          {path} does not support {ineffective.join(', ')}.
-        </>
-      )
   }
 }

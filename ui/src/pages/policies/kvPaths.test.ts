@@ -52,17 +52,15 @@ test('the fix keeps what the policy allows on metadata', () => {
 })
 
 test('no fix overrides a deny or a restriction', () => {
-  for (const wider of [rule('secret/metadata/*', 'deny'), 'path "secret/*" { capabilities = ["read"] min_wrapping_ttl = "1m" }'])
+  for (const wider of [
+    rule('secret/metadata/*', 'deny'),
+    rule('secret/metadata/+/private/*', 'deny'),
+    'path "secret/*" { capabilities = ["read"] min_wrapping_ttl = "1m" }',
+  ])
     expect(kvHints(lists + wider, mounts).map((hint) => hint.fix)).toEqual([undefined])
 })
 
 test('listing that works gets no hint', () => {
   for (const text of [lists + rule('secret/+/a/*', 'list'), rule('secret/*', 'list'), rule('old/data/*', 'list'), rule('+/roles/*', 'list')])
     expect(kvHints(text, mounts), text).toEqual([])
-})
-
-test('other capabilities without an effect', () => {
-  expect(fixed(rule('secret/delete/*', 'delete'))).toEqual(['secret/delete/* update'])
-  expect(fixed(rule('secret/subkeys/*', 'read', 'list'))).toEqual(['secret/subkeys/* read'])
-  expect(kvHints(rule('secret/destroy/*', 'read'), mounts).map((hint) => hint.fix)).toEqual([undefined])
 })

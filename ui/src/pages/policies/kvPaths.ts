@@ -1,28 +1,14 @@
 import type { Mounts } from '../../api/queries'
-import { comparePrecedence, covers, samePattern } from './patterns'
+import { comparePrecedence, covers, overlaps, samePattern } from './patterns'
 import { addRule, type Rule, rules, setCapabilities, setPath } from './rules'
 
-const onSecrets = ['create', 'read', 'update', 'patch', 'delete', 'recover', 'subscribe']
-export const kvCapabilities = [...onSecrets, 'list', 'scan']
-
-/** The capabilities that have an effect in each section of a KV version 2 mount. */
-export const sectionCapabilities = {
-  config: ['read', 'update', 'recover', 'subscribe'],
-  data: onSecrets,
-  metadata: kvCapabilities,
-  subkeys: ['read', 'recover'],
-  delete: ['update', 'subscribe'],
-  undelete: ['update', 'subscribe'],
-  destroy: ['update', 'subscribe'],
-}
-export type Section = keyof typeof sectionCapabilities
-const sections = Object.keys(sectionCapabilities) as Section[]
+const sections = ['config', 'data', 'delete', 'destroy', 'metadata', 'subkeys', 'undelete']
 
 export const isListing = (capability: string) => capability === 'list' || capability === 'scan'
 
 /** A rule that does not do what it seems to. */
 export interface Hint {
-  kind: 'path' | 'listing' | 'capability'
+  kind: 'path' | 'listing'
   rule: Rule
   mount: string
   /** The rule's capabilities that have no effect. */
@@ -67,12 +53,9 @@ function hintFor(located: Located, all: Rule[]): Hint | undefined {
 
   const endsInGlob = first === rest && first.endsWith('*')
   const [section, another] = sections.filter((name) => (endsInGlob ? name.startsWith(first.slice(0, -1)) : name === first))
-  const reachesOtherMounts = prefix !== mount
-  if (reachesOtherMounts && section !== 'data') return undefined
-  if (!section) return pathHint(located)
-  if (another || rule.capabilities.includes('deny')) return undefined
-  if (section === 'data') return listingHint(located, endsInGlob ? '*' : rest.slice('data/'.length), all)
-  return capabilityHint(located, section)
+  if (!section && prefix === mount) return pathHint(located)
+  if (section !== 'data' || another || rule.capabilities.includes('deny')) return undefined
+  return listingHint(located, endsInGlob ? '*' : rest.slice('data/'.length), all)
 }
 
 function pathHint({ rule, mount, rest }: Located): Hint {
@@ -103,21 +86,10 @@ function listingHint({ rule, mount, prefix }: Located, name: string, all: Rule[]
 
   // A narrower rule inherits nothing. It can repeat the wider rule's capabilities, but would drop its other settings.
   if (deciding.some((other) => other.more)) return hint
+
+  // It would also override a rule for a part of the folder, such as metadata/+/private/*.
+  const partial = all.filter((other) => overlaps(other.path, meant) && !covers(other.path, meant))
+  if (partial.some((other) => comparePrecedence(meant, other.path) > 0)) return hint
+
   return { ...hint, fix: { label, apply: (text) => addRule(text, meant, [...granted, ...ineffective]) } }
-}
-
-function capabilityHint({ rule, mount }: Located, section: Section): Hint | undefined {
-  const supported = sectionCapabilities[section]
-  const ineffective = rule.capabilities.filter((capability) => kvCapabilities.includes(capability) && !supported.includes(capability))
-  if (ineffective.length === 0) return undefined
-
-  const hint: Hint = { kind: 'capability', rule, mount, ineffective }
-  const kept = rule.capabilities.filter((capability) => !ineffective.includes(capability))
-  const meansToWrite = ineffective.some((capability) => ['create', 'patch', 'delete'].includes(capability))
-  if (meansToWrite && supported.includes('update') && !kept.includes('update')) {
-    return { ...hint, fix: { label: 'Use update', apply: (text) => setCapabilities(text, rule, [...kept, 'update']) } }
-  }
-
-  if (kept.length === 0) return hint
-  return { ...hint, fix: { label: `Keep only ${kept.join(', ')}`, apply: (text) => setCapabilities(text, rule, kept) } }
 }
