@@ -203,7 +203,7 @@ export const listing = withGrace(async (grace) => {
   await retype(page.getByLabel('Text of the policy'), rule('granted/data/billing/*', 'read'))
   await page.getByRole('checkbox', { name: 'list' }).check()
   await page.getByText('No effect on this path: list.').waitFor()
-  if (shots) await inspect(page, 'policy-listing')
+  await inspect(page, 'policy-listing')
   await button(page, 'Allow listing').click()
   await button(page, 'Create').click()
   await button(page, 'Save policy').click()
