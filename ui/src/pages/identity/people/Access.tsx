@@ -1,15 +1,16 @@
 import { useQueries, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { write } from '../../../api/client'
-import { useMay, useNamespace } from '../../../api/queries'
+import { useMay } from '../../../api/queries'
 import { reread } from '../../../api/records'
 import { Button, Dialog, Loading, Table } from '../../../kit'
 import PolicyField from '../../../kit/PolicyField'
 import { ActForm, Card } from '../../../kit/parts'
-import { policyLink, RecordLink } from '../../../kit/RecordLink'
+import { namesOf } from '../../../kit/policyNames'
 import type { Entity } from '../identity'
 import { useGroups } from './Groups'
-import { applyEdit, externalLogins, hasPassword, mountName, type Person, policyNames } from './person'
+import { HeldPolicy } from './HeldPolicy'
+import { applyEdit, externalLogins, hasPassword, mountName, type Person } from './person'
 import { userOf } from './users'
 
 /** Each policy of the person, with its sources. */
@@ -37,7 +38,6 @@ function usePolicies({ entity, logins }: Person) {
 }
 
 export function Access({ person }: { person: Person }) {
-  const namespace = useNamespace()
   const [isEditing, setEditing] = useState(false)
   const mayEdit = useMay(person.entity ? `identity/entity/id/${person.entity.id}` : '', 'update')
   const { rows, isPending, isIncomplete } = usePolicies(person)
@@ -64,16 +64,7 @@ export function Access({ person }: { person: Person }) {
           id={([policy]) => policy}
           empty={<p className="card-body muted">No policies found.</p>}
           columns={[
-            {
-              head: 'Policy',
-              cell: ([policy]) => (
-                <span className="break">
-                  <RecordLink path={`sys/policies/acl/${policy}`} namespace={namespace} link={policyLink(policy)}>
-                    {policy}
-                  </RecordLink>
-                </span>
-              ),
-            },
+            { head: 'Policy', cell: ([policy]) => <HeldPolicy name={policy} /> },
             { head: 'From', cell: ([, sources]) => <span className="break">{sources.join(' · ')}</span> },
           ]}
         />
@@ -93,7 +84,7 @@ function EditPolicies({ entity, onClose }: { entity: Entity; onClose: () => void
   async function save() {
     const path = `identity/entity/id/${entity.id}` as const
     const { current, checked } = await reread(path)
-    await write(path, { policies: applyEdit((current.policies ?? []) as string[], before, policyNames(text)) }, checked)
+    await write(path, { policies: applyEdit((current.policies ?? []) as string[], before, namesOf(text)) }, checked)
     await client.invalidateQueries({ queryKey: ['identity'] })
     onClose()
   }

@@ -5,13 +5,13 @@ import { mountsChanged, useMay, useNamespace } from '../../../api/queries'
 import { CheckField, Dialog, Note, Select, TextField } from '../../../kit'
 import PolicyField from '../../../kit/PolicyField'
 import { ActForm, Facts } from '../../../kit/parts'
+import { namesOf } from '../../../kit/policyNames'
 import { SecretDialog } from '../../../kit/SecretDialog'
 import { random } from '../../secrets/Generate'
 import { named } from '../identity'
 import { Pick } from '../Pick'
 import { type Attempt, addPerson } from './add'
 import { enforceRights } from './enforce'
-import { policyNames } from './person'
 import { useRights } from './rights'
 
 /** `mounts` are the userpass mounts to choose from. One that does not exist is created. */
@@ -40,7 +40,7 @@ export default function AddPerson({ mounts, onClose }: { mounts: string[]; onClo
     setBusy(true)
     try {
       const password = random()
-      const id = await addPerson(client, { name, mount, password, groups, policies: policyNames(policies), needsFactor }, attempt)
+      const id = await addPerson(client, { name, mount, password, groups, policies: namesOf(policies), needsFactor }, attempt)
       setAdded({ id, password })
     } finally {
       setBusy(false)

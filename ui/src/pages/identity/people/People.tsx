@@ -76,12 +76,9 @@ function useEntity(id: string) {
 
 function UserName({ label, user }: { label: string; user: Login }) {
   return (
-    <span className="row">
-      <Link className="break" to="/identity/user/$mount/$name" params={{ mount: mountName(user), name: user.name }}>
-        {label}
-      </Link>
-      <Badge>not signed in yet</Badge>
-    </span>
+    <Link className="break" to="/identity/user/$mount/$name" params={{ mount: mountName(user), name: user.name }}>
+      {label}
+    </Link>
   )
 }
 
