@@ -7,7 +7,7 @@ import { Problem } from './Problem'
 
 /**
  * Asks before something that is hard to undo, and passes `run` the permit for it. If `run` fails, the dialog stays open and shows the
- * error. With `typed`, the user must type that word first.
+ * error. With `typed`, the user must type that word first. With `waits`, the dialog cannot be closed during `run`.
  */
 export function Confirm({
   title,
@@ -16,6 +16,7 @@ export function Confirm({
   run,
   onClose,
   typed,
+  waits,
   look = 'danger',
 }: {
   title: string
@@ -24,11 +25,13 @@ export function Confirm({
   run: (confirmed: Confirmed) => Promise<unknown>
   onClose: () => void
   typed?: string
+  waits?: boolean
   look?: Look
 }) {
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
   const [word, setWord] = useState('')
+  const locked = waits && busy
   const go = async () => {
     setBusy(true)
     try {
@@ -40,14 +43,14 @@ export function Confirm({
     }
   }
   return (
-    <Dialog title={title} onClose={onClose} alert>
+    <Dialog title={title} onClose={onClose} locked={locked} alert>
       <div className="stack">
         <div className="muted">{children}</div>
         {typed && <TextField label={`Type ${typed} to confirm`} value={word} onChange={setWord} code autoFocus />}
         {problem !== undefined && <Problem error={problem} />}
       </div>
       <div className="buttons">
-        <Button onPress={onClose} autoFocus={!typed}>
+        <Button onPress={onClose} isDisabled={locked} autoFocus={!typed}>
           Cancel
         </Button>
         <Button look={look} busy={busy} isDisabled={typed !== undefined && word !== typed} onPress={go}>

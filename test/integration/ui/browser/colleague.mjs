@@ -2,7 +2,7 @@
 import { compareColumns, fillGap } from './compare.mjs'
 import { giveAccess } from './grant.mjs'
 import { api, enter, equal, keys, nodes } from './lib.mjs'
-import { addColleague, removeColleague, signInAndEnrol } from './people.mjs'
+import { addColleague, openPerson, removeColleague, signInAndEnrol } from './people.mjs'
 import { editValue } from './values.mjs'
 
 const namespace = 'company'
@@ -30,6 +30,8 @@ export async function joinsAndLeaves() {
   await openFromSecrets(admin, 'secret/', 'billing/')
   await admin.getByRole('link', { name: 'prod/' }).waitFor()
   await giveAccess(admin, 'mira', 'Editor')
+  await openPerson(admin, 'mira')
+  await admin.getByText('Editor of secret/billing/').waitFor()
 
   const { page: hers, token } = await signInAndEnrol('mira', password, { namespace })
   await openFromSecrets(hers, 'secret/', 'billing/', 'dev/', 'db')

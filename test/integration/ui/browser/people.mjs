@@ -20,7 +20,7 @@ async function takePassword(page) {
 
 const openPeople = (page) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'People' }).click()
 
-async function openPerson(page, name) {
+export async function openPerson(page, name) {
   await openPeople(page)
   await page.getByRole('region', { name: 'People' }).getByRole('link', { name, exact: true }).click()
   await page.getByRole('heading', { name, level: 1 }).waitFor()
@@ -50,8 +50,8 @@ export async function signInAndEnrol(name, password, { namespace = '' } = {}) {
   return { page, token: (await login.json()).auth.client_token }
 }
 
+/** Starts on the person's page. */
 async function confirmRemoval(page, name) {
-  await openPerson(page, name)
   await button(page, 'Remove…').click()
   await page.getByLabel(`Type ${name} to confirm`).fill(name)
   await button(page, 'Remove').click()
@@ -111,7 +111,14 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
   await first.page.getByText('this session').waitFor()
   equal(await button(first.page, 'Remove…').count(), 0, 'buttons to remove herself')
   await look(first.page, 'person')
+  await button(first.page, 'Reset…').click()
+  await first.page.getByLabel('Revoke your other sessions').waitFor()
+  equal(await first.page.getByLabel('Generate a new password').count(), 0, 'offers to replace her own password')
   await first.page.close()
+
+  // She forgets her password, and is locked out.
+  await post('sys/auth/userpass/tune', { user_lockout_config: { lockout_threshold: '2' } })
+  for (const guess of ['one', 'two']) await accepted(post('auth/userpass/login/grace', { password: guess }, ''))
 
   await button(page, 'Reset…').click()
   await page.getByLabel('Delete their second factors').check()
@@ -129,7 +136,7 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
 
   await page.route('**/revoke-accessor', unavailable, { times: 1 })
   await confirmRemoval(page, 'grace')
-  await alert(page, 'Done: block the person, delete passwords. Not done: delete the person.')
+  await alert(page, 'Done: block the person, delete passwords. Not done: check the result, delete the person.')
   equal(await working(), [true, false, false, false, true], 'tokens while she is only blocked')
   await look(page, 'person-remove')
   await button(page, 'Remove').click()
@@ -182,7 +189,20 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   const { auth } = await post(`auth/userpass/login/${encodeURIComponent(name.toLowerCase())}`, { password: await takePassword(page) }, '')
   check(auth.mfa_requirement && !auth.client_token, 'the password is enough')
 
-  await removeColleague(page, 'alan (userpass)')
+  // He signs in for the first time just before his password is deleted. No list shows his batch token.
+  await post('auth/userpass/users/alan', { token_type: 'batch' })
+  await openPerson(page, 'alan (userpass)')
+  const deletion = new Promise((resolve) => page.route('**/users/alan', (route) => (route.request().method() === 'DELETE' ? resolve(route) : route.fallback())))
+  await confirmRemoval(page, 'alan (userpass)')
+  const held = await deletion
+  check(await button(page, 'Cancel').isDisabled(), 'Cancel can hide a removal that continues')
+  const late = (await post('auth/userpass/login/alan', { password: 'first' }, '')).auth.client_token
+  await held.continue()
+  await alert(page, 'Their logins changed meanwhile')
+  await page.unroute('**/users/alan')
+  await button(page, 'Remove').click()
+  await page.getByText('alan (userpass) was removed.').waitFor()
+  check(!await accepted(get('auth/token/lookup-self', late)), 'the token of his late sign-in works')
   check(!await accepted(get('auth/userpass/users/alan')), 'the user without an entity is left')
 
   await openPerson(page, 'barbara (userpass)')
@@ -197,6 +217,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   await button(page, 'Save').click()
   await eventually(async () => (await get('identity/group/name/platform')).member_entity_ids.length, 2, 'the members')
 
+  await openPerson(page, 'lin (ldap)')
   await confirmRemoval(page, 'lin (ldap)')
   await page.getByRole('row', { name: 'lin (ldap) blocked' }).waitFor()
 

@@ -67,7 +67,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'Its logins keep working. The next sign-in creates a new entity, without this one’s policies, groups, second factors or block. To keep somebody out, use Remove.'
+            ? 'Its logins keep working. The next sign-in creates a new entity, without this one’s policies, groups, second factors or block. To keep somebody out, disable or remove them instead.'
             : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}

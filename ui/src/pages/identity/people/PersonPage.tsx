@@ -25,7 +25,7 @@ export function PersonPage({ person, settings, notice }: { person: Person; setti
   const isMe = state.kind !== 'out' && isSelf(person, state.who, namespace)
   const isApplication = person.logins.length > 0 && person.logins.every(isOpaque)
   const mayRemove = useRights(removeRights(person))
-  const resettable = useResettable(person)
+  const resettable = useResettable(person, isMe)
   const mayReset = resettable.users.length > 0 || resettable.factors || resettable.sessions
 
   const overview = (

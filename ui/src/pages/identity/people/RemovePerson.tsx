@@ -21,15 +21,17 @@ export function RemovePerson({ person, onClose }: { person: Person; onClose: () 
   }
 
   return (
-    <Confirm title={`Remove ${person.label}?`} action="Remove" typed={person.label} run={run} onClose={onClose}>
+    <Confirm title={`Remove ${person.label}?`} action="Remove" typed={person.label} waits run={run} onClose={onClose}>
       <div className="stack-s">
         <p>They are blocked at once. Their userpass logins are deleted, and their tokens, child tokens and leases are revoked. This cannot be undone.</p>
         {external.length > 0 && (
           <Note kind="warn">
-            Remove their account behind {external.join(' and ')} too. They stay listed as blocked, because deleting their entity would let them sign in again.
+            Their {external.join(' and ')} login cannot be deleted here. They stay listed as blocked, because deleting their entity would let them sign in
+            again.
           </Note>
         )}
-        <p>Orphan tokens that they created have no owner, and stay valid. So do logins in other namespaces, and secrets that they copied.</p>
+        <p>Orphan tokens, secret IDs and certificates that they created can stay valid. So can logins in other namespaces, and secrets that they copied.</p>
+        <p>Secrets are kept. If a policy grants folders by username, the next person with this name gets theirs.</p>
       </div>
     </Confirm>
   )

@@ -6,24 +6,27 @@ import { useMay } from '../../../api/queries'
 import { Check, Confirm, Note, toast } from '../../../kit'
 import { methods } from '../../factors/factors'
 import { random } from '../../secrets/Generate'
-import { hasPassword, mountName, type Person, username, userPath } from './person'
+import { hasPassword, type Login, mountName, type Person, username, userPath } from './person'
 import { useRights } from './rights'
 import { runSteps, type Step } from './steps'
 import { revokeRights, revokeTokens } from './tokens'
 import { userOf } from './users'
 
-/** What the token may reset for this person. */
-export function useResettable(person: Person) {
-  const logins = person.logins.filter(hasPassword)
+const unlockPath = (login: Login) => `sys/locked-users/${login.mount_accessor}/unlock/${username(login)}` as const
+
+/** What the token may reset for this person. Never one's own password: an interrupted reset would replace it without showing the new one. */
+export function useResettable(person: Person, isSelf: boolean) {
+  const logins = isSelf ? [] : person.logins.filter(hasPassword)
   const records = useQueries({ queries: logins.map(userOf) })
   const users = logins.filter((_, i) => records[i]?.data !== null)
   const maySetPasswords = useRights(users.map((login) => [`${userPath(login)}/password`, 'update']))
+  const mayUnlock = useRights(users.map((login) => [unlockPath(login), 'update']))
 
   const { data: known = [] } = useQuery({ ...methods, enabled: useMay('identity/mfa/method', 'list') })
   const mayDestroy = useRights(known.map((method) => [`identity/mfa/method/${method.type}/admin-destroy`, 'update']))
   const mayRevoke = useRights(revokeRights)
 
-  return { users: maySetPasswords ? users : [], factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: !!mayRevoke }
+  return { users: maySetPasswords ? users : [], lockouts: !!mayUnlock, factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: !!mayRevoke }
 }
 
 interface Props {
@@ -60,6 +63,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
     // Factors go last: the old password or a recent session could enrol a new one.
     await runSteps([
       ...(password ? passwordSteps : []),
+      password && may.lockouts && ['clear failed logins', () => Promise.all(may.users.map((login) => write(unlockPath(login), {})))],
       sessions && ['revoke tokens', () => revokeTokens(person, confirmed)],
       factors && ['delete second factors', () => destroyFactors(confirmed)],
     ])
@@ -70,7 +74,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
   }
 
   return (
-    <Confirm title={`Reset ${person.label}`} action="Reset" run={run} onClose={onClose}>
+    <Confirm title={`Reset ${person.label}`} action="Reset" waits run={run} onClose={onClose}>
       <div className="stack">
         {may.users.length > 0 && (
           <Check checked={password} onChange={setPassword}>
@@ -79,7 +83,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
         )}
         {may.factors && (
           <Check checked={factors} onChange={setFactors}>
-            Delete their second factors
+            {isSelf ? 'Delete your second factors' : 'Delete their second factors'}
           </Check>
         )}
         {may.sessions && (
@@ -90,6 +94,8 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
         {sessions && (
           <p className="small">Child tokens and leases are revoked too. Orphan tokens that they created, and batch tokens from a login, stay valid.</p>
         )}
+        {password && <p className="small">A sign-in that is waiting for a second factor can still finish, for up to 5 minutes.</p>}
+        {isSelf && <p className="small">Change your own password under “Password and second factors”.</p>}
         {factors && (
           <Note kind="warn">If self-enrollment is on, anyone with their password can enroll the next factor. Otherwise an administrator must enroll them.</Note>
         )}

@@ -23,6 +23,7 @@ test.each(['ada/', 'ada ', '..', '\u212aim'])('the alias %s does not name a user
 test('a token belongs to a person by entity or login', () => {
   expect(ownsToken(ada, { entity_id: 'merged', path: 'auth/token/create' })).toBe(true)
   expect(ownsToken(ada, { entity_id: '', path: 'auth/staff/login/ada' })).toBe(true)
+  expect(ownsToken(ada, { entity_id: 'former', path: 'auth/staff/login/ADA' })).toBe(true)
   expect(ownsToken({ ...ada, entity: undefined }, { entity_id: '', path: 'auth/staff/login/adam' })).toBe(false)
 })
 

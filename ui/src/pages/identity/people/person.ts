@@ -28,7 +28,7 @@ export const hasPassword = ({ name, mount_type }: Login) => mount_type === 'user
 export const externalLogins = (logins: Login[]) => logins.filter((login) => login.mount_path && login.mount_type !== 'userpass')
 
 /** Lowers each letter separately, as userpass does. JavaScript would treat a final sigma differently. */
-export const username = (login: Login) => [...login.name].map((letter) => letter.toLowerCase()).join('')
+export const username = (login: Pick<Login, 'name'>) => [...login.name].map((letter) => letter.toLowerCase()).join('')
 
 export const userPath = (login: Login) => `${login.mount_path}users/${username(login)}`
 export const mountName = (login: Pick<Login, 'mount_path'>) => login.mount_path.replace(/^auth\/|\/$/g, '') || 'disabled method'
@@ -38,7 +38,10 @@ export const entityIds = (entity?: Entity) => (entity ? [entity.id, ...(entity.m
 
 export function ownsToken({ entity, logins }: Person, token: { entity_id: string; path: string }) {
   if (entityIds(entity).includes(token.entity_id)) return true
-  return logins.filter(hasPassword).some((login) => token.path === `${login.mount_path}login/${username(login)}`)
+
+  // The path has the name as it was typed.
+  const name = token.path.slice(token.path.lastIndexOf('/') + 1)
+  return logins.filter(hasPassword).some((login) => token.path === `${login.mount_path}login/${name}` && username({ name }) === username(login))
 }
 
 export const isSelf = (person: Person, who: Identity, namespace: string) =>
@@ -57,9 +60,3 @@ export function applyEdit(current: string[], before: string[], after: string[]) 
   const added = after.filter((item) => !before.includes(item))
   return [...new Set([...kept, ...added])]
 }
-
-export const policyNames = (text: string) =>
-  text
-    .split('\n')
-    .map((line) => line.trim())
-    .filter(Boolean)

@@ -6,7 +6,7 @@ import { reread } from '../../../api/records'
 import { session } from '../../../api/session'
 import { enforcements } from '../../factors/factors'
 import type { Entity } from '../identity'
-import { externalLogins, hasPassword, isSelf, type Person, userPath } from './person'
+import { entityIds, externalLogins, hasPassword, isSelf, type Person, userPath } from './person'
 import type { Right } from './rights'
 import { isOwnRule } from './rules'
 import { runSteps } from './steps'
@@ -34,6 +34,14 @@ async function block(entity: Entity) {
   await write(path, { disabled: true }, (await reread(path)).checked)
 }
 
+/** A first sign-in, a new alias or a merge during the removal leaves access that the earlier steps did not see. */
+async function checkUnchanged(before: Person) {
+  const keys = ({ entity, logins }: Person) => JSON.stringify([entityIds(entity), logins.map((login) => [login.mount_accessor, login.name])])
+  const after = await reload(before)
+  if (keys(after) !== keys(before)) throw new Error('Their logins changed meanwhile. Press Remove again.')
+  if (after.entity && !after.entity.disabled) throw new Error('Somebody unblocked them meanwhile.')
+}
+
 async function deleteEntity(client: QueryClient, entity: Entity, confirmed: Confirmed) {
   try {
     for (const rule of await client.fetchQuery({ ...enforcements, staleTime: 0 })) {
@@ -50,7 +58,6 @@ async function deleteEntity(client: QueryClient, entity: Entity, confirmed: Conf
 export async function removePerson(client: QueryClient, shown: Person, confirmed: Confirmed) {
   const person = await reload(shown)
   const { entity, logins } = person
-  if (shown.entity && shown.entity.id !== entity?.id) throw new Error(`${shown.label} was merged into another person. Nothing was changed.`)
 
   const state = session.now()
   if (state.kind !== 'out' && isSelf(person, state.who, session.namespace())) throw new Error('You cannot remove yourself. Ask another administrator.')
@@ -61,6 +68,7 @@ export async function removePerson(client: QueryClient, shown: Person, confirmed
     entity && ['block the person', () => block(entity)],
     users.length > 0 && ['delete passwords', () => Promise.all(users.map((login) => remove(userPath(login), confirmed)))],
     ['revoke tokens', () => revokeTokens(person, confirmed)],
+    ['check the result', () => checkUnchanged(person)],
     entity && !isKept && ['delete the person', () => deleteEntity(client, entity, confirmed)],
   ])
   return { isKept }
