@@ -29,9 +29,9 @@ test('every write that the types do not check has been reviewed', () => {
     'pages/recover/Choose.tsx', // loading a snapshot changes no live data
     'pages/recover/recovery.ts', // a dry run, unless the caller has a permit
     'pages/secrets/Unwrap.tsx',
-    ...Array(4).fill('pages/secrets/compare/copy.ts'), // writeCopy takes a permit
     ...Array(2).fill('pages/secrets/kv.ts'), // guarded by check-and-set, or by saving.ts
     'pages/secrets/sendRequest.ts', // neither destructive nor stored
+    ...Array(4).fill('pages/secrets/update.ts'), // replaces only the data that the user saw
     'pages/start/Init.tsx',
     'pages/start/Unseal.tsx',
     'pages/transit/Use.tsx',

@@ -32,6 +32,7 @@ export function Conflict({
       await save(resolve(theirs, rows))
     } catch (e) {
       setProblem(e)
+    } finally {
       setBusy(false)
     }
   }

@@ -64,15 +64,18 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
 
   // An open editor keeps its rows, even if a refetch finds the secret changed or deleted.
   const [edit, setEdit] = useState<ValueEdit>()
-  const values = edit ? edit.start.data : data?.data
+  const values = edit ? edit.start : data?.data
   const mayUpdate = useMay(paths.data, 'update')
   const mayPatch = useMay(kv.v2 ? paths.data : '', 'patch')
   const mayChange = mayUpdate || mayPatch
   const isEditable = mayChange && version === undefined
 
   const startEdit = (key: string) => {
-    if (data?.data) setEdit({ key, start: { data: data.data, version: data.version } })
+    if (data?.data) setEdit({ key, start: data.data })
   }
+
+  // A slow save can finish after the user has opened the next editor.
+  const closeEdit = () => setEdit((current) => (current === edit ? undefined : current))
 
   const openVersion = async (number: number) => {
     if (edit) {
@@ -189,7 +192,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                         data={values}
                         name={name}
                         onEdit={isEditable ? startEdit : undefined}
-                        editing={edit && { key: edit.key, editor: <ValueEditor kv={kv} path={path} edit={edit} onClose={() => setEdit(undefined)} /> }}
+                        editing={edit && { key: edit.key, editor: <ValueEditor kv={kv} path={path} edit={edit} onClose={closeEdit} /> }}
                       />
                     </Activity>
                   )}

@@ -1,34 +1,40 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type KeyboardEvent, useEffect, useId, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
-import { useMay } from '../../api/queries'
-import { Button, Problem } from '../../kit'
+import { capabilities } from '../../api/queries'
+import { Button, Problem, toast } from '../../kit'
 import { Unsaved } from '../../kit/parts'
 import { Conflict } from './Conflict'
-import { at, type Kv, same } from './kv'
-import { patch } from './merge'
-import { type Seen, useSaving } from './saving'
+import { at, type Data, type Kv, same } from './kv'
+import type { Seen } from './saving'
+import { applyUpdate, SecretChanged, type Update, withKey } from './update'
 import { decodeValue, encodeValue } from './valueText'
 import './valueEditor.css'
 
-/** The key being edited, and the secret when the edit began. Check-and-set uses that version, whatever is fetched later. */
+/** The key being edited, and the secret when the edit began. Saving compares with that, whatever is fetched later. */
 export interface ValueEdit {
   key: string
-  start: Seen
+  start: Data
 }
 
 /** Edits one value in its row. */
 export function ValueEditor({ kv, path, edit: { key, start }, onClose }: { kv: Kv; path: string; edit: ValueEdit; onClose: () => void }) {
-  const [initial] = useState(() => encodeValue(start.data[key]))
+  const [initial] = useState(() => encodeValue(start[key]))
   const [text, setText] = useState(initial.text)
   const [invalid, setInvalid] = useState('')
-  const mayUpdate = useMay(at.data(kv, path), 'update')
-  const { save, busy, saved, problem, conflict, settle } = useSaving(kv, path, false, start, { mustExist: true })
+  const [busy, setBusy] = useState(false)
+  const [problem, setProblem] = useState<unknown>()
+  const [conflict, setConflict] = useState<Seen>()
+  const client = useQueryClient()
+  const apiPath = at.data(kv, path)
+  const granted = useQuery(capabilities([apiPath])).data?.[apiPath]
+  const wasSubmitted = useRef(false)
   const field = useRef<HTMLTextAreaElement>(null)
   const wasFocused = useRef(false)
   const hintId = useId()
 
   const value = decodeValue(text, initial.encoding)
-  const data = { ...start.data, [key]: value }
+  const update = withKey({ kv, path, from: start, granted }, key, value)
 
   useEffect(() => {
     if (wasFocused.current) return // effects run again when the user returns to this tab
@@ -38,18 +44,35 @@ export function ValueEditor({ kv, path, edit: { key, start }, onClose }: { kv: K
     if (!initial.text.includes('\n')) field.current?.select()
   }, [initial])
 
-  useEffect(() => {
-    if (saved) onClose()
-  }, [saved, onClose])
+  const save = async (change: Update) => {
+    const refetch = () => client.invalidateQueries({ queryKey: ['kv', kv.mount] })
+    setBusy(true)
+    setProblem(undefined)
+
+    try {
+      await applyUpdate(change)
+      await refetch()
+      toast(`${path} saved.`)
+      onClose()
+    } catch (error) {
+      void refetch() // so that Cancel shows what is stored
+      if (!(error instanceof SecretChanged) || !error.current.data) throw error
+      setConflict({ data: error.current.data, version: error.current.version })
+    } finally {
+      setBusy(false)
+    }
+  }
 
   const submit = () => {
     if (value === undefined) return setInvalid('Enter JSON, such as 12, true or "text".')
-    if (same(value, start.data[key])) return onClose()
+    // After a lost response, the original value may no longer be stored.
+    if (!wasSubmitted.current && same(value, start[key])) return onClose()
+    wasSubmitted.current = true
 
-    const needsUpdate = patch(start.data, data) === undefined
-    if (needsUpdate && !mayUpdate) return setInvalid('Saving null needs the update capability.')
-
-    save(data).catch(() => field.current?.focus()) // the error is in `problem`
+    save(update).catch((error) => {
+      setProblem(error)
+      field.current?.focus()
+    })
   }
 
   const onKeyDown = (e: KeyboardEvent) => {
@@ -102,11 +125,19 @@ export function ValueEditor({ kv, path, edit: { key, start }, onClose }: { kv: K
           </span>
         </div>
       </div>
-      {problem !== undefined && !conflict && <Problem error={problem} />}
-      {conflict && !saved && (
-        <Conflict key={stringify(conflict)} base={start.data} mine={data} theirs={conflict.data} version={conflict.version} save={save} onClose={settle} />
+      {problem !== undefined && <Problem error={problem} />}
+      {conflict && (
+        <Conflict
+          key={stringify(conflict)}
+          base={start}
+          mine={update.to}
+          theirs={conflict.data}
+          version={conflict.version}
+          save={(merged) => save({ ...update, from: conflict.data, to: merged })}
+          onClose={() => setConflict(undefined)}
+        />
       )}
-      <Unsaved when={!saved && text !== initial.text} />
+      <Unsaved when={text !== initial.text} />
     </div>
   )
 }

@@ -15,3 +15,9 @@ function sorted(value: unknown): unknown {
 
 /** Whether two values are the same, whatever the order of their keys. */
 export const same = (a: unknown, b: unknown) => stringify(sorted(a)) === stringify(sorted(b))
+
+/** The value of a key, or undefined. __proto__ is a key like any other. */
+export const get = (data: Data, key: string) => (Object.hasOwn(data, key) ? data[key] : undefined)
+
+/** Whether two secrets have the same value for a key, or both lack it. */
+export const sameAt = (a: Data, b: Data, key: string) => same(get(a, key), get(b, key))

@@ -114,6 +114,18 @@ export async function readSecret(kv: Kv, path: string, version?: number, signal?
   }
 }
 
+/** Reads the current version. A missing secret has no data and version 0. */
+export async function readCurrent(kv: Kv, path: string, signal?: AbortSignal): Promise<Secret> {
+  try {
+    return await readSecret(kv, path, undefined, signal)
+  } catch (e) {
+    // A 404 with a message is about the mount or the namespace, not the secret.
+    const hasMessage = e instanceof ApiError && e.texts.length > 0
+    if (!isMissing(e) || hasMessage) throw e
+    return { data: null, version: 0 }
+  }
+}
+
 /** Writes a secret. In version 2, it fails with ApiError.conflict unless the current version is `cas`. Undefined replaces any version. */
 export async function writeSecret(kv: Kv, path: string, data: Data, cas: number | undefined) {
   await (kv.v2 ? writeIn('kv-v2', kv.mount, `data/${path}`, { data, options: { cas } }) : request('POST', kv.mount + path, { body: data })) // version 1 takes anything

@@ -1,5 +1,5 @@
 import { Exact } from '../../api/json'
-import { type Data, same } from './data'
+import { type Data, get, sameAt } from './data'
 
 export interface Change {
   key: string
@@ -9,7 +9,6 @@ export interface Change {
 }
 
 const has = (d: Data, k: string) => Object.hasOwn(d, k)
-const get = (d: Data, k: string) => (has(d, k) ? d[k] : undefined) // __proto__ is a key like any other
 const keysOf = (...all: Data[]) => [...new Set(all.flatMap((d) => Object.keys(d)))].sort((a, b) => (a < b ? -1 : 1))
 
 /** What makes `to` of `from`, by key. */
@@ -17,7 +16,7 @@ export function changes(from: Data, to: Data): Change[] {
   return keysOf(from, to).flatMap((key): Change[] => {
     if (!has(from, key)) return [{ key, kind: 'added', to: get(to, key) }]
     if (!has(to, key)) return [{ key, kind: 'removed', from: from[key] }]
-    return same(from[key], to[key]) ? [] : [{ key, kind: 'changed', from: from[key], to: get(to, key) }]
+    return sameAt(from, to, key) ? [] : [{ key, kind: 'changed', from: from[key], to: get(to, key) }]
   })
 }
 
@@ -61,11 +60,10 @@ export function merge(base: Data, mine: Data, theirs: Data): Merged[] {
       inTheirs: has(theirs, key),
       inBase: has(base, key),
     }
-    const equal = (a: Data, b: Data) => has(a, key) === has(b, key) && same(get(a, key), get(b, key))
-    const byMe = !equal(base, mine),
-      byThem = !equal(base, theirs)
+    const byMe = !sameAt(base, mine, key)
+    const byThem = !sameAt(base, theirs, key)
     if (!byMe && !byThem) return []
-    const side = equal(mine, theirs) || !byThem ? 'mine' : !byMe ? 'theirs' : undefined
+    const side = sameAt(mine, theirs, key) || !byThem ? 'mine' : !byMe ? 'theirs' : undefined
     return [{ ...entry, side }]
   })
 }

@@ -1,12 +1,12 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { ApiError, isForbidden, isMissing } from '../../api/errors'
+import { ApiError, isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
 import { NameTaken } from '../../api/records'
 import { toast } from '../../kit'
 import { type Guard, useGuard } from '../../kit/guard'
 import { Cancelled } from '../../kit/useAct'
-import { at, changeSecret, type Data, type Kv, readSecret, same, writeSecret } from './kv'
+import { at, changeSecret, type Data, type Kv, readCurrent, readSecret, same, writeSecret } from './kv'
 
 /** A state of a secret. version is 0 where there is none yet, and -1 where it may not be read. */
 export interface Seen {
@@ -14,11 +14,8 @@ export interface Seen {
   version: number
 }
 
-/**
- * Saves a secret that was `start` when its editor opened. A newer state is a conflict, or `taken` where a new secret was to be; neither is overwritten.
- * With `mustExist`, saving fails if the secret was deleted meanwhile.
- */
-export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen, { mustExist = false } = {}) {
+/** Saves a secret that was `start` when its editor opened. A newer state is a conflict, or `taken` where a new secret was to be; neither is overwritten. */
+export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
   const client = useQueryClient()
   const mayPatch = useMay(kv.v2 && !isNew ? at.data(kv, path) : '', 'patch')
   const mayUpdate = useMay(start.version < 0 ? at.data(kv, path) : '', 'update')
@@ -30,14 +27,16 @@ export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen, { m
   const [saved, setSaved] = useState(false)
 
   const send = async (data: Data, seen: Seen): Promise<void> => {
-    if (mustExist) {
-      // Check-and-set misses a deleted version, and a recreated secret that has reached the same version number.
-      const now = await readExisting(kv, path)
-      if (!same(now.data, seen.data)) return setConflict(now)
-    } else if (!kv.v2 && !isNew && seen.version >= 0) {
-      const now = await current(kv, path) // it has no check of its own: look, as late as possible
+    if (!kv.v2 && !isNew && seen.version >= 0) {
+      const now = (await readCurrent(kv, path)).data ?? {} // it has no check of its own: look, as late as possible
       if (!same(now, seen.data)) return setConflict({ data: now, version: 0 })
     }
+    if (seen.version > 0) {
+      // Check-and-set misses a recreated secret with the same version number.
+      const now = await readCurrent(kv, path)
+      if (now.data && !same(now.data, seen.data)) return setConflict({ data: now.data, version: now.version })
+    }
+
     if (!kv.v2 && isNew) await guard.create({ kind: 'secret', under: kv.mount, name: path, nested: true }, () => writeSecret(kv, path, data, 0))
     else if (mayPatch && seen.version > 0) await changeSecret(kv, path, seen.data, data, seen.version)
     else if (kv.v2 && seen.version < 0 && mayUpdate) await writeUnseen(kv, path, data, guard)
@@ -93,26 +92,6 @@ async function writeUnseen(kv: Kv, path: string, data: Data, guard: Guard) {
     await writeSecret(kv, path, data, undefined)
   }
 }
-
-async function readExisting(kv: Kv, path: string): Promise<Seen> {
-  try {
-    const { data, version } = await readSecret(kv, path)
-    if (data) return { data, version }
-  } catch (e) {
-    if (!isMissing(e)) throw e
-  }
-
-  throw new Error('This secret was deleted while you were editing. Your value was not saved.')
-}
-
-const current = (kv: Kv, path: string) =>
-  readSecret(kv, path).then(
-    ({ data }) => data ?? {},
-    (e) => {
-      if (isMissing(e)) return {}
-      throw e
-    },
-  )
 
 async function newer(kv: Kv, path: string): Promise<Seen> {
   try {

@@ -5,7 +5,6 @@ import { ComparisonCell } from './ComparisonCell'
 import { CopyDialog, type CopyOffer } from './CopyDialog'
 import type { Comparison, Scope } from './read'
 import { isSame, type Row, rowsOf } from './rows'
-import { useUnmountSignal } from './useComparison'
 
 const pageSize = 100
 
@@ -17,7 +16,6 @@ interface Props {
 }
 
 export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
-  const signal = useUnmountSignal()
   const [filter, setFilter] = useState('')
   const [hideSame, setHideSame] = useState(false)
   const [limit, setLimit] = useState(pageSize)
@@ -77,7 +75,7 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
           </Button>
         </div>
       )}
-      {offer && <CopyDialog kv={scope.kv} offer={offer} pageSignal={signal()} refresh={refresh} onClose={closeDialog} />}
+      {offer && <CopyDialog kv={scope.kv} offer={offer} refresh={refresh} onClose={closeDialog} />}
     </div>
   )
 }

@@ -5,7 +5,7 @@ import type { Confirmed } from '../../../api/permits'
 import { Confirm, Note, Select, toast } from '../../../kit'
 import { Facts } from '../../../kit/parts'
 import type { Kv } from '../kv'
-import { type Copy, checkCopy, writeCopy } from './copy'
+import { type Copy, copyValue } from './copy'
 import type { Row } from './rows'
 import { useUnmountSignal } from './useComparison'
 
@@ -18,12 +18,11 @@ export interface CopyOffer {
 interface Props {
   kv: Kv
   offer: CopyOffer
-  pageSignal: AbortSignal
   refresh: (secret: string) => Promise<void>
   onClose: () => void
 }
 
-export function CopyDialog({ kv, offer: { row, copies }, pageSignal, refresh, onClose }: Props) {
+export function CopyDialog({ kv, offer: { row, copies }, refresh, onClose }: Props) {
   const client = useQueryClient()
   const dialogSignal = useUnmountSignal()
   const [chosen, choose] = useState('0')
@@ -42,23 +41,15 @@ export function CopyDialog({ kv, offer: { row, copies }, pageSignal, refresh, on
   // Closing the dialog cancels the checks. A write that is in flight finishes, and reports in a toast.
   const run = async (confirmed: Confirmed) => {
     try {
-      const isNeeded = await checkCopy(kv, copy, dialogSignal())
-      if (isNeeded) await write(confirmed)
-      else toast(`${key} already has this value in ${target.path}.`)
+      await copyValue(copy, dialogSignal(), confirmed)
+      toast(`${key} copied to ${target.path}.`)
+    } catch (error) {
+      const { aborted, reason } = dialogSignal()
+      if (aborted && error !== reason) toast(explain(error).what, 'bad')
+      throw error
     } finally {
       void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
       await refresh(row.secret)
-    }
-  }
-
-  const write = async (confirmed: Confirmed) => {
-    try {
-      await writeCopy(kv, copy, pageSignal, confirmed)
-      toast(`${key} copied to ${target.path}.`)
-    } catch (error) {
-      if (pageSignal.aborted) toast(`The copy was interrupted. Check ${target.path}.`, 'bad')
-      else if (dialogSignal().aborted) toast(explain(error).what, 'bad')
-      throw error
     }
   }
 

@@ -1,9 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { parse, stringify } from '../../../api/json'
-import type { Capability } from '../../../api/queries'
+import { parse } from '../../../api/json'
 import type { Data } from '../data'
 import { suggestColumns, suggestLayout } from './columns'
-import { type Copy, checkCopy, planCopy } from './copy'
+import { type Copy, copyValue, planCopy } from './copy'
 import { batchSize, notStarted, type Reading, readBatch, readOne } from './read'
 import { isSame, rowsOf, sourcesFor } from './rows'
 
@@ -15,13 +14,13 @@ const kv2 = { mount: 'kv/', v2: true }
 const scope = { kv: kv1, folder: '', columns: ['dev/', 'prod/'] }
 const { signal } = new AbortController()
 
-const found = (json: string, path = 'dev'): Reading => ({ path, state: 'found', data: parse(json) as Data, version: 3 })
-const without = (state: Reading['state']): Reading => ({ path: 'prod', state, data: {}, version: 0 })
+const found = (json: string, path = 'dev'): Reading => ({ path, state: 'found', data: parse(json) as Data })
+const without = (state: Reading['state']): Reading => ({ path: 'prod', state, data: {} })
 const rows = (...readings: Reading[]) => rowsOf({ name: 'db', readings })
 
 /** Serves a KV 1 mount: the data, or an error status, by URL. */
 function serve(responses: Record<string, Data | number>) {
-  const fetch = vi.fn(async (url: string) => {
+  const fetch = vi.fn(async (url: string, _init: RequestInit) => {
     const data = responses[url.replace('/v1/kv/', '')] ?? 404
     return typeof data === 'number' ? Response.json({ errors: [] }, { status: data }) : Response.json({ data })
   })
@@ -53,35 +52,23 @@ test('__proto__ is an ordinary key', () => {
   const source = found('{"__proto__":1.0}')
   const target = found('{}')
   expect(rows(source, target)).toMatchObject([{ key: '__proto__', hasGap: true }])
-  expect(stringify(planCopy(kv2, '__proto__', source, target, ['update'])?.body)).toBe('{"data":{"__proto__":1.0},"options":{"cas":3}}')
-})
-
-test.each<[Capability, Reading['state'], string, string | undefined]>([
-  ['read', 'found', '1', undefined],
-  ['create', 'found', '1', undefined],
-  ['update', 'found', '1', 'POST'],
-  ['patch', 'found', '1', 'PATCH'],
-  ['patch', 'found', 'null', undefined],
-  ['root', 'found', 'null', 'POST'],
-  ['update', 'missing', '1', undefined],
-  ['create', 'missing', '1', 'POST'],
-])('with %s on a %s target, %s is copied by %s', (capability, state, value, method) => {
-  expect(planCopy(kv2, 'k', found(`{"k":${value}}`), without(state), [capability])?.method).toBe(method)
 })
 
 test('a copy checks both secrets again', async () => {
   const copy = planCopy(kv1, 'k', found('{"k":1}'), found('{"x":1}', 'prod'), ['root']) as Copy
-  const check = (dev: Data | number, prod: Data | number) => {
-    serve({ dev, prod })
-    return checkCopy(kv1, copy, signal)
+  const check = async (dev: Data | number, prod: Data | number) => {
+    const fetch = serve({ dev, prod })
+    await copyValue(copy, signal, undefined as never)
+    return fetch.mock.calls.flatMap(([, init]) => init.body ?? [])
   }
 
-  await expect(check({ k: 1, unrelated: 1 }, { x: 1 })).resolves.toBe(true)
-  await expect(check({ k: 1 }, { x: 1, k: 1 })).resolves.toBe(false)
+  await expect(check({ k: 1, unrelated: 1 }, { x: 1 })).resolves.toEqual(['{"x":1,"k":1}'])
+  await expect(check({ k: 1 }, { x: 2, k: 1 })).resolves.toEqual([])
+  await expect(check(503, { x: 1 })).rejects.toThrow('Could not read dev')
   await expect(check({ k: 2 }, { x: 1 })).rejects.toThrow('dev changed')
   await expect(check({ k: 1 }, { x: 2 })).rejects.toThrow('prod changed')
   await expect(check({ k: 1 }, 404)).rejects.toThrow('prod changed')
-  await expect(check({ k: 1 }, 503)).rejects.toThrow('Could not read prod')
+  await expect(check({ k: 1 }, 503)).rejects.toThrow('503')
 })
 
 test('only a read proves a gap', async () => {

@@ -1,7 +1,7 @@
 import { list } from '../../../api/client'
-import { ApiError, isForbidden, isMissing } from '../../../api/errors'
+import { isForbidden } from '../../../api/errors'
 import { limited } from '../../../api/limit'
-import { at, type Data, type Kv, readSecret } from '../kv'
+import { at, type Data, type Kv, readCurrent } from '../kv'
 
 /** What to compare. The columns are names in the folder: all of them folders, or all of them secrets. */
 export interface Scope {
@@ -15,7 +15,6 @@ export interface Reading {
   path: string
   state: 'found' | 'missing' | 'deleted' | 'destroyed' | 'denied' | 'failed'
   data: Data
-  version: number
   error?: unknown
 }
 
@@ -39,16 +38,13 @@ export const notStarted: Comparison = { secrets: [], pending: [''], unlisted: []
 export const batchSize = 200
 
 export async function readOne(kv: Kv, path: string, signal: AbortSignal): Promise<Reading> {
-  const empty = { path, data: {}, version: 0 }
   try {
-    const { data, version, destroyed } = await limited(signal, () => readSecret(kv, path, undefined, signal))
-    if (data) return { path, state: 'found', data, version }
-    return { ...empty, state: destroyed ? 'destroyed' : 'deleted', version }
+    const { data, version, destroyed } = await limited(signal, () => readCurrent(kv, path, signal))
+    if (data) return { path, state: 'found', data }
+    if (version === 0) return { path, state: 'missing', data: {} }
+    return { path, state: destroyed ? 'destroyed' : 'deleted', data: {} }
   } catch (error) {
-    // A 404 with a message is about the mount or the namespace, not the secret.
-    const hasMessage = error instanceof ApiError && error.texts.length > 0
-    if (isMissing(error) && !hasMessage) return { ...empty, state: 'missing' }
-    return { ...empty, state: isForbidden(error) ? 'denied' : 'failed', error }
+    return { path, state: isForbidden(error) ? 'denied' : 'failed', data: {}, error }
   }
 }
 
