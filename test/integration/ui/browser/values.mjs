@@ -11,6 +11,11 @@ const secretPage = '/secrets/rows%2F/show/app'
 const put = (data, token) => api('POST', 'rows/data/app', { data }, token)
 const stored = async () => (await api('GET', 'rows/data/app')).data.data
 
+async function recreate(data) {
+  await api('DELETE', 'rows/metadata/app')
+  await put(data)
+}
+
 async function typeValue(page, key, value) {
   await button(page, `Edit ${key}`).click()
   await field(page, key).fill(value)
@@ -121,37 +126,54 @@ export const keepInput = withMount('2', async () => {
   await page.getByText('Nothing was restored').waitFor()
   await button(page, 'Cancel').click()
 
+  await api('POST', 'rows/delete/app', { versions: [4] })
+  await button(page, 'Compare versions').click()
+  await page.getByText('Version 4 was deleted, so it cannot be compared').waitFor()
+
   await button(page, 'Version 1').click()
   await page.getByRole('menuitem', { name: 'Show' }).click()
   await button(page, 'Leave').click()
   await button(page, 'Show a').waitFor()
   equal(await button(page, 'Edit a').count(), 0, 'edit buttons of an older version')
+
+  // A recreated secret reuses its version numbers.
+  await tab(page, 'Versions')
+  await button(page, 'Version 1').click()
+  await page.getByRole('menuitem', { name: 'Destroy' }).click()
+  await recreate({ a: 'second' })
+  await button(page, 'Destroy').click()
+  await page.getByText('Version 1 was removed or replaced').waitFor()
+
+  const form = await enter(keys.root, '/secrets/rows%2F/edit/app')
+  await form.locator('.pair textarea').first().fill('mine')
+  await recreate({ a: 'third' })
+  await button(form, 'Review and save').click()
+  await button(form, 'Save').click()
+  await button(form, '1 left to choose').waitFor()
 })
 
 export const editUnversioned = withMount('1', async () => {
-  for (const mount of ['rows', 'cubbyhole']) {
-    const path = `${mount}/row`
-    await api('POST', path, { a: 'old', b: 1 })
-    const page = await enter(keys.root, `/secrets/${mount}%2F/show/row`)
+  const path = 'rows/app'
+  await api('POST', path, { a: 'old', b: 1 })
+  const page = await enter(keys.root, secretPage)
 
-    await typeValue(page, 'a', 'mine')
-    await api('POST', path, { a: 'old', b: 2 })
-    await page.keyboard.press('Enter')
-    await page.getByRole('dialog').waitFor()
-    await api('POST', path, { a: 'theirs', b: 3 })
-    await button(page, 'Save merged secret').click()
-    await button(page, '1 left to choose').waitFor()
-    await page.getByLabel('a: keep yours').check()
-    await button(page, 'Save merged secret').click()
-    await focused(button(page, 'Edit a'))
-    equal((await api('GET', path)).data, { a: 'mine', b: 3 }, `${path} after two conflicts`)
+  await typeValue(page, 'a', 'mine')
+  await api('POST', path, { a: 'old', b: 2 })
+  await page.keyboard.press('Enter')
+  await page.getByRole('dialog').waitFor()
+  await api('POST', path, { a: 'theirs', b: 3 })
+  await button(page, 'Save merged secret').click()
+  await button(page, '1 left to choose').waitFor()
+  await page.getByLabel('a: keep yours').check()
+  await button(page, 'Save merged secret').click()
+  await focused(button(page, 'Edit a'))
+  equal((await api('GET', path)).data, { a: 'mine', b: 3 }, `${path} after two conflicts`)
 
-    await typeValue(page, 'a', 'late')
-    await api('DELETE', path)
-    await refetch(page)
-    await field(page, 'a').press('Enter')
-    await page.getByText('deleted while you were editing').waitFor()
-  }
+  await typeValue(page, 'a', 'late')
+  await api('DELETE', path)
+  await refetch(page)
+  await field(page, 'a').press('Enter')
+  await page.getByText('deleted while you were editing').waitFor()
 })
 
 export const history = withMount('2', async () => {

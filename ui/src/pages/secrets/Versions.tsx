@@ -1,17 +1,20 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
+import { ApiError } from '../../api/errors'
+import type { Confirmed } from '../../api/permits'
 import { allows, capabilities } from '../../api/queries'
-import { Badge, Button, Check, type Column, Confirm, Loading, Menu, type MenuEntry, Problem, Select, Table, toast } from '../../kit'
+import { Badge, Button, Check, type Column, Confirm, Loading, Menu, type MenuEntry, Note, Problem, Select, Table, toast } from '../../kit'
 import { When } from '../../kit/When'
 import { Actor } from '../identity/Actor'
 import { ChangedKeys } from './ChangedKeys'
 import { Diff } from './Diff'
-import { at, isDeleted, type Kv, type Metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
+import { at, isDeleted, type Kv, type Metadata, metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
 import { useKeyChanges } from './useKeyChanges'
 
 const pageSize = 50
 
-type Ask = { kind: 'delete' | 'destroy' | 'rollback'; version: number }
+type Row = VersionInfo & { version: number }
+type Ask = Row & { kind: 'delete' | 'destroy' | 'rollback' }
 
 /** All versions of a secret: who wrote each and what it changed, two side by side, and what can be undone. */
 export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; meta: Metadata; onOpen: (version: number) => void }) {
@@ -30,35 +33,55 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
     .map(([v, info]) => ({ version: Number(v), ...info }))
     .sort((a, b) => b.version - a.version)
   const changed = () => client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-  const recover = (version: number) =>
-    undelete(kv, path, version)
+
+  // A secret that is deleted and created again reuses its version numbers.
+  const checkVersion = async ({ version, created_time }: Row) => {
+    const { versions } = await client.fetchQuery({ ...metadata(kv, path), staleTime: 0, networkMode: 'always' })
+    if (versions[version]?.created_time !== created_time) throw new Error(`Version ${version} was removed or replaced. Nothing was changed.`)
+  }
+
+  const recover = (row: Row) =>
+    checkVersion(row)
+      .then(() => undelete(kv, path, row.version))
       .then(changed)
       .then(
-        () => toast(`Version ${version} undeleted.`),
+        () => toast(`Version ${row.version} undeleted.`),
         (e: unknown) => toast(e instanceof Error ? e.message : String(e), 'bad'),
       )
-  const rollback = async (version: number) => {
+
+  const remove = async (action: 'delete' | 'destroy', row: Row, confirmed: Confirmed) => {
+    await checkVersion(row)
+    await removeVersion(kv, action, path, row.version, confirmed)
+    await changed()
+  }
+
+  const rollback = async (row: Row) => {
+    await checkVersion(row)
+
+    const { version } = row
     const old = await readSecret(kv, path, version)
     if (!old.data) throw new Error(`Version ${version} was deleted. Nothing was restored.`)
 
-    await writeSecret(kv, path, old.data, meta.current_version)
+    try {
+      await writeSecret(kv, path, old.data, meta.current_version)
+    } catch (e) {
+      if (e instanceof ApiError && e.conflict) throw new Error('The secret has a newer version. Check the history before you restore.')
+      throw e
+    }
     await changed()
     toast(`Version ${version} was restored as a new version.`)
   }
-  const entries = (r: VersionInfo & { version: number }): MenuEntry[] => {
+
+  const entries = (r: Row): MenuEntry[] => {
     const deleted = isDeleted(r)
     return [
       ...(!r.destroyed && !deleted ? [{ label: 'Show', icon: 'eye' as const, run: () => onOpen(r.version) }] : []),
       ...(!r.destroyed && !deleted && r.version !== meta.current_version && may(paths.data)
-        ? [{ label: 'Restore', icon: 'undo' as const, run: () => setAsk({ kind: 'rollback', version: r.version }) }]
+        ? [{ label: 'Restore', icon: 'undo' as const, run: () => setAsk({ ...r, kind: 'rollback' }) }]
         : []),
-      ...(deleted && !r.destroyed && may(paths.undelete) ? [{ label: 'Undelete', icon: 'undo' as const, run: () => void recover(r.version) }] : []),
-      ...(!deleted && !r.destroyed && may(paths.delete)
-        ? [{ label: 'Delete', icon: 'trash' as const, run: () => setAsk({ kind: 'delete', version: r.version }) }]
-        : []),
-      ...(!r.destroyed && may(paths.destroy)
-        ? [{ label: 'Destroy', icon: 'trash' as const, bad: true, run: () => setAsk({ kind: 'destroy', version: r.version }) }]
-        : []),
+      ...(deleted && !r.destroyed && may(paths.undelete) ? [{ label: 'Undelete', icon: 'undo' as const, run: () => void recover(r) }] : []),
+      ...(!deleted && !r.destroyed && may(paths.delete) ? [{ label: 'Delete', icon: 'trash' as const, run: () => setAsk({ ...r, kind: 'delete' }) }] : []),
+      ...(!r.destroyed && may(paths.destroy) ? [{ label: 'Destroy', icon: 'trash' as const, bad: true, run: () => setAsk({ ...r, kind: 'destroy' }) }] : []),
     ]
   }
 
@@ -135,11 +158,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
         <Confirm
           title={`Delete version ${ask.version}?`}
           action="Delete"
-          run={(confirmed) =>
-            removeVersion(kv, 'delete', path, ask.version, confirmed)
-              .then(changed)
-              .then(() => toast(`Version ${ask.version} deleted.`))
-          }
+          run={(confirmed) => remove('delete', ask, confirmed).then(() => toast(`Version ${ask.version} deleted.`))}
           onClose={() => setAsk(undefined)}
         >
           Applications that read this version will fail. You can undelete the version on this tab.
@@ -149,14 +168,14 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
         <Confirm
           title={`Destroy version ${ask.version}?`}
           action="Destroy"
-          run={(confirmed) => removeVersion(kv, 'destroy', path, ask.version, confirmed).then(changed)}
+          run={(confirmed) => remove('destroy', ask, confirmed)}
           onClose={() => setAsk(undefined)}
         >
           Its data is deleted permanently. This cannot be undone.
         </Confirm>
       )}
       {ask?.kind === 'rollback' && (
-        <Confirm title={`Restore version ${ask.version}?`} action="Restore" look="primary" run={() => rollback(ask.version)} onClose={() => setAsk(undefined)}>
+        <Confirm title={`Restore version ${ask.version}?`} action="Restore" look="primary" run={() => rollback(ask)} onClose={() => setAsk(undefined)}>
           The data of this version is saved as a new version, {meta.current_version + 1}. Existing versions do not change.
         </Confirm>
       )}
@@ -192,19 +211,22 @@ function Compare({ kv, path, versions, onClose }: { kv: Kv; path: string; versio
   const right = useQuery({ ...secretOf(kv, path, b), enabled: b !== undefined })
   if (versions.length < 2 || a === undefined || b === undefined) return null
   const options = versions.map((v) => ({ value: String(v), label: `Version ${v}` }))
+
+  const renderDiff = () => {
+    const error = left.error ?? right.error
+    if (error) return <Problem error={error} />
+    if (!left.data || !right.data) return <Loading />
+    if (!left.data.data || !right.data.data) return <Note kind="warn">Version {left.data.data ? b : a} was deleted, so it cannot be compared.</Note>
+    return <Diff from={left.data.data} to={right.data.data} fromName={`Version ${a}`} toName={`Version ${b}`} reveal={reveal} />
+  }
+
   return (
     <div className="card pad stack">
       <div className="columns narrow">
         <Select label="Left" value={String(a)} onChange={(v) => setFrom(Number(v))} options={options} />
         <Select label="Right" value={String(b)} onChange={(v) => setTo(Number(v))} options={options} />
       </div>
-      {left.error || right.error ? (
-        <Problem error={left.error ?? right.error} />
-      ) : left.data && right.data ? (
-        <Diff from={left.data.data ?? {}} to={right.data.data ?? {}} fromName={`Version ${a}`} toName={`Version ${b}`} reveal={reveal} />
-      ) : (
-        <Loading />
-      )}
+      {renderDiff()}
       <div className="spread">
         <Check checked={reveal} onChange={setReveal}>
           Show values
