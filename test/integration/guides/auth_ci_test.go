@@ -55,8 +55,9 @@ func setUpCI(t *testing.T, s *session) {
 	runner := newCIRunner(t, s)
 	runner.hostArchive(t)
 	s.fill("<REPOSITORY_ID>", ciRepositoryID)
+	s.fill("<API_KEY>", ciSecret)
 	s.save(t, "deploy.sh", "#!/bin/sh\necho \"deploying with $API_KEY\"\ntest \"$API_KEY\" = "+ciSecret+"\n")
-	s.run(t, "chmod +x deploy.sh\nvault kv put secret/shop/deploy api_key="+ciSecret)
+	s.run(t, "chmod +x deploy.sh")
 
 	authCheckAfterPage(t, s, "cat "+ciWorkflowFile, func(workflow string) {
 		runner.loadJob(t, workflow)
