@@ -107,6 +107,7 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
   check(bystander, 'somebody else needs a second factor now')
 
   const first = await signInAndEnrol('grace', password, { namespace })
+  check((await get('auth/token/lookup-self', first.token)).ttl <= 12 * 3600, 'her session lasts over 12 hours')
   await openPerson(first.page, 'grace')
   await first.page.getByText('this session').waitFor()
   equal(await button(first.page, 'Remove…').count(), 0, 'buttons to remove herself')

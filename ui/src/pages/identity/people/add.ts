@@ -94,13 +94,14 @@ export async function addPerson(client: QueryClient, person: NewPerson, attempt:
     for (const group of changedGroups(joined, groups)) await setMember(group, id, groups.includes(group))
   }
 
+  const user = { password, token_max_ttl: '12h' } // the server's default would ask for the second factor only every 32 days
   await runSteps([
     !isMounted && ['enable userpass', () => write(`sys/auth/${mount}`, { type: 'userpass', config: { listing_visibility: 'unauth' } })],
     ['create the person', createEntity],
     ['link the login', createAlias],
     ['give access', giveAccess],
     person.needsFactor && ['require a second factor', () => requireFactor(client, id)],
-    ['set the password', async () => writeIn('auth/userpass', `auth/${mount}/`, `users/${name}`, { password }, await checkFree(person, attempt))],
+    ['set the password', async () => writeIn('auth/userpass', `auth/${mount}/`, `users/${name}`, user, await checkFree(person, attempt))],
   ])
   return id
 }
