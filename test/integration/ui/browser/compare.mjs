@@ -74,10 +74,10 @@ export const folders = withMount('kv-v2', async () => {
 
   await button(page, 'Read and compare').click()
   await eventually(() => rows(page), [
-    'db limits | Set | Missing Add… | Missing Add…',
+    'db limits | Present | Missing Add… | Missing Add…',
     'db password | Value A Replace… | Value B Replace… | Value C Replace…',
     'db user | Same | Same | Same',
-    'mail/smtp #1 token | Set | Deleted | Missing Add…',
+    'mail/smtp #1 token | Present | Deleted | Missing Add…',
   ], 'the table')
   await page.evaluate(() => dispatchEvent(new Event('visibilitychange')))
   await both(page, 'compare', { rules: true, colours: true })
@@ -124,7 +124,7 @@ export const guards = withMount('kv-v2', async () => {
 
   const page = await enter(token, folder)
   await compareColumns(page, ['dev/', 'staging/', 'prod/'])
-  await eventually(() => rows(page), ['db a | Set | Missing Add… | No access', 'db b | Missing | Set | No access'], 'the table')
+  await eventually(() => rows(page), ['db a | Present | Missing Add… | No access', 'db b | Missing | Present | No access'], 'the table')
   await page.getByText('Could not list shop/prod/.').waitFor()
 
   await put('dev/db', { a: '2' })
@@ -141,7 +141,7 @@ export const guards = withMount('kv-v2', async () => {
 
   await api('DELETE', `envs/data/${target}`)
   await expectRefusal(page, 'a', target, target)
-  await eventually(() => rows(page), ['db a | Set | Deleted | No access'], 'the table after the deletion')
+  await eventually(() => rows(page), ['db a | Present | Deleted | No access'], 'the table after the deletion')
 
   await api('POST', 'auth/token/revoke', { token })
   await button(page, 'Compare again').click()

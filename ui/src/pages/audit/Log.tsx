@@ -209,7 +209,14 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             rows={shown}
             id={idOf}
             columns={[
-              { head: 'Time', cell: (r) => <When at={r.time} /> },
+              {
+                head: 'Time',
+                cell: (r) => (
+                  <span className="nowrap">
+                    <When at={r.time} />
+                  </span>
+                ),
+              },
               { head: 'Operation', cell: (r) => <Badge kind={r.request.operation === 'delete' ? 'warn' : undefined}>{r.request.operation}</Badge> },
               {
                 head: 'Path',
@@ -224,7 +231,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
               {
                 head: 'Who',
                 cell: (r) => (
-                  <span className="break">
+                  <span className="break audit-caller">
                     <Caller of={r} />
                   </span>
                 ),

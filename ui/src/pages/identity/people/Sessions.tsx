@@ -3,7 +3,7 @@ import { useState } from 'react'
 import { reportOptions } from '../../../api/access'
 import type { SysTokenInfo } from '../../../api/generated'
 import { useSession } from '../../../api/queries'
-import { Badge, Button, Confirm } from '../../../kit'
+import { Badge, Button, Confirm, Empty } from '../../../kit'
 import { Card, Loaded } from '../../../kit/parts'
 import { When } from '../../../kit/When'
 import { FilteredTable } from '../../lists/FilteredTable'
@@ -78,7 +78,11 @@ function Tokens({ tokens }: { tokens: SysTokenInfo[] }) {
         rows={tokens.toSorted((a, b) => b.creation_time - a.creation_time)}
         id={(token) => token.accessor}
         text={(token) => [token.accessor, token.path, ...token.policies].join(' ')}
-        empty={<p className="card-body muted">No sessions found. Batch tokens cannot be listed.</p>}
+        empty={
+          <Empty icon="clock" title="No sessions found">
+            <p>Batch tokens cannot be listed.</p>
+          </Empty>
+        }
         columns={[
           { head: 'Started', cell: (token) => <When at={token.issue_time} /> },
           { head: 'From', cell: (token) => <span className="break">{token.path.replace(/^auth\/|\/login(\/.*)?$/g, '')}</span> },

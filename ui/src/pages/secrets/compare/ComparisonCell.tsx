@@ -60,7 +60,7 @@ function Status({ row, cell }: { row: Row; cell: Cell }) {
   if (cell.state !== 'found') return <Badge>{unknownLabels[cell.state]}</Badge>
   if (row.key === undefined) return 'No keys'
   if (row.differs) return <Badge kind="warn">Value {cell.letter}</Badge>
-  if (!isSame(row)) return 'Set'
+  if (!isSame(row)) return 'Present'
   return (
     <>
       <Icon name="check" size={14} />
