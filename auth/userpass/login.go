@@ -2,6 +2,8 @@ package userpass
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -46,6 +48,20 @@ func (u *user) grant(name string) *engine.Grant {
 	g.Alias, g.DisplayName = name, name
 	g.Metadata = map[string]string{"username": name}
 	return g
+}
+
+// Fingerprint implements mfa.Fingerprinter. It cannot be used to guess the password, because it does not reveal the bcrypt salt.
+func (m *Method) Fingerprint(ctx context.Context, req *engine.Request, name string) (string, error) {
+	record, err := req.Storage.Get(ctx, userFolder+name)
+	if err != nil {
+		return "", err
+	}
+	if !record.Exists() {
+		return "", nil
+	}
+
+	sum := sha256.Sum256(record.Value)
+	return hex.EncodeToString(sum[:]), nil
 }
 
 // Renew implements engine.Renewer: the user must be there with the policies that

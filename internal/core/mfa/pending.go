@@ -2,6 +2,8 @@ package mfa
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -20,12 +22,31 @@ type Pending struct {
 	Grant   engine.Grant `json:"grant"`   // properties of the token to issue
 	Expires int64        `json:"expires"` // Unix
 
+	// Fingerprint identifies the user's record at the time of the login. It is empty if the auth method is not a Fingerprinter, or
+	// if an earlier release stored the login.
+	Fingerprint string `json:"fingerprint,omitempty"`
+
 	// Challenges holds the latest challenge for each passkey method, by method ID. They are deleted with the pending login, so each can
 	// succeed only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
 	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use them, and they
 	// expire with this login.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
+}
+
+// Fingerprinter is implemented by an auth method that stores its users' credentials.
+type Fingerprinter interface {
+	// Fingerprint returns a string that changes with the user's credentials and token settings, or "" if the user does not exist.
+	Fingerprint(ctx context.Context, req *engine.Request, alias string) (string, error)
+}
+
+// Fingerprint returns the current fingerprint of a user, or "" if there is none. The view v is the auth method's storage.
+func Fingerprint(ctx context.Context, authMethod engine.Engine, v storage.View, alias string) (string, error) {
+	f, ok := authMethod.(Fingerprinter)
+	if !ok {
+		return "", nil
+	}
+	return f.Fingerprint(ctx, &engine.Request{Storage: v}, alias)
 }
 
 const pendingPrefix = "mfa/login/"
@@ -51,3 +72,19 @@ func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, erro
 }
 
 func DeletePending(v storage.View, id string) { v.Delete(pendingPrefix + id) }
+
+// CancelPending deletes an entity's pending logins, with the enrolments that they started. Its reads add no checks to the
+// transaction, so a client cannot make a reset fail by updating a pending login repeatedly.
+func CancelPending(ctx context.Context, v storage.View, entity string) error {
+	return v.View(pendingPrefix).Visit(ctx, func(id string, value []byte) error {
+		var p Pending
+		if err := json.Unmarshal(value, &p); err != nil {
+			return fmt.Errorf("mfa: decode a pending login: %w", err)
+		}
+
+		if p.Entity == entity {
+			DeletePending(v, id)
+		}
+		return nil
+	})
+}

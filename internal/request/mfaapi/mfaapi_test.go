@@ -186,9 +186,9 @@ func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 // A login is denied if its enforcement cannot be satisfied.
 func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
-		id := p.beginLogin()
 		destroy := `{"method_id":"` + p.method + `","entity_id":"` + p.entity + `"}`
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", destroy)
+		id := p.beginLogin()
 		p.wantDenied("no secret", id, p.method, p.code(0))
 		p.wantDenied("code is missing", id, "", "")
 		p.enrol()

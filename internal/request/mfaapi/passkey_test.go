@@ -116,7 +116,10 @@ func TestLessonNoEnrolmentBesideAFactor(t *testing.T) {
 		body := `{"mfa_request_id":"` + needs.RequestID + `","mfa_method_id":"` + keys + `"}`
 		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", body)
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+codes+`","entity_id":"`+p.entity+`"}`)
-		p.s.Must("", engine.Update, "identity/mfa/method/webauthn/self-enroll", body)
+		p.s.Fails(engine.Denied, "mfa_request_id", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", body)
+
+		p.method = keys
+		p.requestChallenge("self-enroll", p.s.Must("", engine.Update, login, `{"password":"right"}`).MFA.RequestID)
 	})
 }
 

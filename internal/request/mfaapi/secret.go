@@ -112,7 +112,8 @@ func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Reques
 	})
 }
 
-// destroy returns a handler that deletes an entity's enrolment in one method.
+// destroy returns a handler that deletes an entity's enrolment in one method. It also cancels the entity's pending logins, which
+// could otherwise enrol the next factor.
 func destroy(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		m, err := requireMethod(ctx, c, req.Data.String("method_id"), methodType)
@@ -125,6 +126,6 @@ func destroy(methodType string) call.Handler {
 		}
 
 		c.Person(e).Reset(*m)
-		return nil, nil
+		return nil, mfa.CancelPending(ctx, req.Storage, e.ID)
 	}
 }

@@ -27,7 +27,7 @@ func (a *API) LoginRoutes() []engine.Route {
 }
 
 var errInvalidRequestID = engine.Errorf(engine.Denied,
-	"login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
+	"login MFA: the mfa_request_id is unknown, already used, cancelled by a reset, or older than 5 minutes: log in again")
 
 // validate completes a pending login under the current MFA configuration, which may have changed since the login began.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -76,7 +76,17 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	if p == nil || c.Routing.ByUUID(p.Mount) == nil { // the auth method may have been disabled since the login began
 		return nil, errInvalidRequestID
 	}
-	mount := c.Routing.ByUUID(p.Mount).Entry
+	authMethod := c.Routing.ByUUID(p.Mount)
+	mount := authMethod.Entry
+
+	// A replaced password must not enrol a factor or get a token through a login that began earlier.
+	fingerprint, err := mfa.Fingerprint(ctx, authMethod.Engine, c.Tx.View(authMethod.Prefix), p.Grant.Alias)
+	if err != nil {
+		return nil, err
+	}
+	if p.Fingerprint != "" && p.Fingerprint != fingerprint {
+		return nil, engine.Errorf(engine.Denied, "login MFA: the user was changed or deleted after this login began: log in again")
+	}
 
 	// If the alias has moved to another entity, the former entity's MFA credentials must not complete this login.
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, mount.Accessor, p.Grant.Alias)
