@@ -6,7 +6,7 @@ import { useMay } from '../../../api/queries'
 import { Check, Confirm, Note, toast } from '../../../kit'
 import { methods } from '../../factors/factors'
 import { random } from '../../secrets/Generate'
-import { hasPassword, type Login, mountName, type Person, username, userPath } from './person'
+import { externalLogins, hasPassword, type Login, mountName, type Person, username, userPath } from './person'
 import { useRights } from './rights'
 import { runSteps, type Step } from './steps'
 import { revokeRights, revokeTokens } from './tokens'
@@ -43,6 +43,10 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
   const [factors, setFactors] = useState(false)
   const [sessions, setSessions] = useState(may.sessions)
 
+  // A new password cancels that user's pending logins. Deleting factors cancels those of every auth method.
+  const replacesAllLogins = password && externalLogins(person.logins).length === 0
+  const keepsPendingLogins = !replacesAllLogins && !factors
+
   async function destroyFactors(confirmed: Confirmed) {
     for (const method of await client.fetchQuery({ ...methods, staleTime: 0 })) {
       await write(`identity/mfa/method/${method.type}/admin-destroy`, { method_id: method.id, entity_id: person.entity?.id }, confirmed)
@@ -60,12 +64,14 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
       ],
     )
 
-    // Factors go last: the old password or a recent session could enrol a new one.
+    // Factors go after passwords and tokens: the old password or a recent session could enrol a new one.
     await runSteps([
       ...(password ? passwordSteps : []),
       password && may.lockouts && ['clear failed logins', () => Promise.all(may.users.map((login) => write(unlockPath(login), {})))],
       sessions && ['revoke tokens', () => revokeTokens(person, confirmed)],
       factors && ['delete second factors', () => destroyFactors(confirmed)],
+      // A pending login may have finished between the last two steps.
+      sessions && factors && !replacesAllLogins && ['revoke tokens issued meanwhile', () => revokeTokens(person, confirmed)],
     ])
 
     void client.invalidateQueries({ queryKey: ['tokens'] })
@@ -94,7 +100,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
         {sessions && (
           <p className="small">Child tokens and leases are revoked too. Orphan tokens that they created, and batch tokens from a login, stay valid.</p>
         )}
-        {password && <p className="small">A sign-in that is waiting for a second factor can still finish, for up to 5 minutes.</p>}
+        {keepsPendingLogins && <p className="small">A sign-in that is waiting for a second factor can still finish, for up to 5 minutes.</p>}
         {isSelf && <p className="small">Change your own password under “Password and second factors”.</p>}
         {factors && (
           <Note kind="warn">If self-enrollment is on, anyone with their password can enroll the next factor. Otherwise an administrator must enroll them.</Note>
