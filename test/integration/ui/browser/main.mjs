@@ -268,6 +268,7 @@ const parts = {
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
     ['edit a value in its row', values.editInRow],
     ['a row keeps its input', values.keepInput],
+    ['a replaced version is not deleted', values.replacedVersion],
     ['edit a row without versions', values.editUnversioned],
     ['authors and changed keys', values.history],
     ['give access: a folder', grant.folder],

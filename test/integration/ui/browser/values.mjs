@@ -152,6 +152,35 @@ export const keepInput = withMount('2', async () => {
   await button(form, '1 left to choose').waitFor()
 })
 
+export const replacedVersion = withMount('2', async () => {
+  await put({ a: 'first' })
+  const withoutMetadata = await tokenWith({ 'rows/*': ['read', 'update', 'delete'], 'rows/metadata/*': ['deny'] }, 'rows')
+  const page = await enter(withoutMetadata, secretPage)
+  const refusal = page.getByText('was removed or replaced')
+  const choose = async (action) => {
+    await button(page, 'More about this secret').click()
+    await page.getByRole('menuitem', { name: `${action} this version…` }).click()
+  }
+
+  for (const action of ['Delete', 'Destroy']) {
+    await choose(action)
+    await recreate({ [`after${action}`]: 'kept' })
+    await refetch(page)
+    await page.getByText(`after${action}`).first().waitFor()
+    await button(page, action).click()
+    await refusal.waitFor()
+    await button(page, 'Cancel').click()
+  }
+
+  await choose('Delete')
+  await button(page, 'Delete').click()
+  await button(page, 'Undelete').waitFor()
+  await recreate({ a: 'withdrawn' })
+  await api('DELETE', 'rows/data/app')
+  await button(page, 'Undelete').click()
+  await refusal.waitFor()
+})
+
 export const editUnversioned = withMount('1', async () => {
   const path = 'rows/app'
   await api('POST', path, { a: 'old', b: 1 })

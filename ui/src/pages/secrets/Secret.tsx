@@ -21,6 +21,7 @@ import { seen } from './recent'
 import { Share } from './Share'
 import { Transfer } from './Transfer'
 import { useSecretPage } from './useSecretPage'
+import { useVersionCheck, type VersionId, versionIn } from './useVersionCheck'
 import { type ValueEdit, ValueEditor } from './ValueEditor'
 import { Values } from './Values'
 import { Versions } from './Versions'
@@ -41,7 +42,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const [version, setVersion] = useState<number>()
-  const [ask, setAsk] = useState<'share' | 'delete' | 'destroy' | 'all' | 'transfer'>()
+  const [ask, setAsk] = useState<'share' | 'all' | 'transfer'>()
   const { tab, setTab, meta, value, missing, loading } = useSecretPage(kv, path, version)
   const { data: last, error, refetch } = value
   const data = isForbidden(error) ? undefined : last // read by someone else, who was signed in before
@@ -88,6 +89,12 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
     setTab('data')
   }
 
+  // A confirmation keeps its version, even if a refetch finds another.
+  const [deleting, setDeleting] = useState<VersionId>()
+  const [destroying, setDestroying] = useState<VersionId>()
+  const shown = data ?? (meta && versionIn(meta))
+  const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: may(paths.meta, 'read') })
+
   const more: MenuEntry[] = [
     ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setAsk('share') }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
@@ -110,10 +117,10 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         ]
       : []),
     ...((data ? data.data : meta) && kv.v2 && version === undefined && may(paths.data, 'delete')
-      ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setAsk('delete') }]
+      ? [{ label: 'Delete this version…', icon: 'trash' as const, run: () => setDeleting(shown) }]
       : []),
     ...(kv.v2 && data && !data.destroyed && may(paths.destroy, 'update')
-      ? [{ label: 'Destroy this version…', icon: 'trash' as const, bad: true, run: () => setAsk('destroy') }]
+      ? [{ label: 'Destroy this version…', icon: 'trash' as const, bad: true, run: () => setDestroying(shown) }]
       : []),
     ...(may(paths.meta, 'delete') ? [{ label: kv.v2 ? 'Delete all versions…' : 'Delete…', icon: 'trash' as const, bad: true, run: () => setAsk('all') }] : []),
   ]
@@ -210,7 +217,8 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                           <Button
                             icon="undo"
                             onPress={() =>
-                              void undelete(kv, path, data.version)
+                              void checkVersion(data)
+                                .then(() => undelete(kv, path, data.version))
                                 .then(changed)
                                 .then(() => toast('Undeleted.'), tell)
                             }
@@ -251,26 +259,31 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
       )}
       {ask === 'transfer' && <Transfer kv={kv} path={path} onClose={() => setAsk(undefined)} />}
       {ask === 'share' && data && <Share kv={kv} path={path} version={data.version} onClose={() => setAsk(undefined)} />}
-      {ask === 'delete' && (
+      {deleting && (
         <Confirm
           title="Delete the current version?"
           action="Delete"
           run={(confirmed) =>
-            removeLatest(kv, path, confirmed)
+            checkVersion(deleting, { mustBeCurrent: true })
+              .then(() => removeLatest(kv, path, confirmed))
               .then(changed)
               .then(() => toast('Deleted.'))
           }
-          onClose={() => setAsk(undefined)}
+          onClose={() => setDeleting(undefined)}
         >
           Applications that read this secret will fail. You can undelete the version in the Versions tab.
         </Confirm>
       )}
-      {ask === 'destroy' && data && (
+      {destroying && (
         <Confirm
-          title={`Destroy version ${data.version}?`}
+          title={`Destroy version ${destroying.version}?`}
           action="Destroy"
-          run={(confirmed) => removeVersion(kv, 'destroy', path, data.version, confirmed).then(changed)}
-          onClose={() => setAsk(undefined)}
+          run={(confirmed) =>
+            checkVersion(destroying)
+              .then(() => removeVersion(kv, 'destroy', path, destroying.version, confirmed))
+              .then(changed)
+          }
+          onClose={() => setDestroying(undefined)}
         >
           Its data is deleted permanently. This cannot be undone.
         </Confirm>

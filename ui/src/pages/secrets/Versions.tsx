@@ -8,12 +8,13 @@ import { When } from '../../kit/When'
 import { Actor } from '../identity/Actor'
 import { ChangedKeys } from './ChangedKeys'
 import { Diff } from './Diff'
-import { at, isDeleted, type Kv, type Metadata, metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
+import { at, isDeleted, type Kv, type Metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
 import { useKeyChanges } from './useKeyChanges'
+import { useVersionCheck, type VersionId, versionIn } from './useVersionCheck'
 
 const pageSize = 50
 
-type Row = VersionInfo & { version: number }
+type Row = VersionInfo & VersionId
 type Ask = Row & { kind: 'delete' | 'destroy' | 'rollback' }
 
 /** All versions of a secret: who wrote each and what it changed, two side by side, and what can be undone. */
@@ -30,15 +31,10 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
   const { data: caps } = useQuery(capabilities(Object.values(paths)))
   const may = (p: string) => allows(caps?.[p], 'update')
   const rows = Object.entries(meta.versions)
-    .map(([v, info]) => ({ version: Number(v), ...info }))
+    .map(([v, info]) => ({ ...versionIn(meta, Number(v)), ...info }))
     .sort((a, b) => b.version - a.version)
   const changed = () => client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-
-  // A secret that is deleted and created again reuses its version numbers.
-  const checkVersion = async ({ version, created_time }: Row) => {
-    const { versions } = await client.fetchQuery({ ...metadata(kv, path), staleTime: 0, networkMode: 'always' })
-    if (versions[version]?.created_time !== created_time) throw new Error(`Version ${version} was removed or replaced. Nothing was changed.`)
-  }
+  const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: true })
 
   const recover = (row: Row) =>
     checkVersion(row)
