@@ -93,6 +93,7 @@ export const writeOnly = inWorld(async () => {
   await save(page)
   await confirm(page, 'Replace', 'stripe')
   await page.getByText('teams/payments/stripe saved.').waitFor()
+  await page.waitForURL('**/show/teams/payments/stripe')
   equal((await read('secret/data/teams/payments/stripe')).data, { key: 'unseen' }, 'the replaced secret')
 
   await click(page, 'link', 'Start')

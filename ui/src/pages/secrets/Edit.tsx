@@ -9,10 +9,10 @@ import { Conflict } from './Conflict'
 import { Crumbs } from './Crumbs'
 import { type Draft, dataOf, draftOf } from './draft'
 import { Form } from './Form'
-import { asFolder, badPathHint, type Data, isBadPath, type Kv, same, secret as secretOf, useAddress } from './kv'
+import { asFolder, badPathHint, isBadPath, type Kv, same, secret as secretOf, useAddress } from './kv'
 import { OtherEngine } from './OtherEngine'
 import { Review, Taken } from './Review'
-import { useSaving } from './saving'
+import { type Seen, useSaving } from './saving'
 import './secrets.css'
 
 /** Writes a new version of the secret that the address names. */
@@ -21,7 +21,7 @@ export function EditSecret() {
   if (error) return <Problem error={error} />
   if (kv === undefined) return <Loading />
   if (kv === null) return <OtherEngine mount={mount} />
-  return <Existing key={path} kv={kv} path={path} />
+  return <Existing key={mount + path} kv={kv} path={path} />
 }
 
 /** Writes a secret that is not there yet, in the folder that the address names. */
@@ -30,25 +30,30 @@ export function CreateSecret() {
   if (error) return <Problem error={error} />
   if (kv === undefined) return <Loading />
   if (kv === null) return <OtherEngine mount={mount} />
-  return <Writer kv={kv} folder={asFolder(path)} base={{}} version={0} />
+  return <Writer kv={kv} folder={asFolder(path)} start={{ data: {}, version: 0 }} />
 }
 
 function Existing({ kv, path }: { kv: Kv; path: string }) {
   // Read once: what changes on the server meanwhile is found when saving, and must not replace what is typed here.
   const { data, error, refetch } = useQuery({ ...secretOf(kv, path), refetchOnWindowFocus: false, staleTime: Infinity })
-  if (data) return <Writer kv={kv} path={path} base={data.data ?? {}} version={data.version} />
-  if (isMissing(error)) return <Writer kv={kv} path={path} base={{}} version={0} />
-  if (isForbidden(error)) return <Writer kv={kv} path={path} base={{}} version={-1} />
-  if (error) return <Problem error={error} retry={() => void refetch()} />
+
+  // A refetch clears the error of a missing or unreadable secret, which would unmount the form.
+  const [start, setStart] = useState<Seen>()
+  if (start) return <Writer kv={kv} path={path} start={start} />
+
+  if (data) setStart({ data: data.data ?? {}, version: data.version })
+  else if (isMissing(error)) setStart({ data: {}, version: 0 })
+  else if (isForbidden(error)) setStart({ data: {}, version: -1 })
+  else if (error) return <Problem error={error} retry={() => void refetch()} />
   return <Loading />
 }
 
-/** The form itself. `version` is what `base` was read as; -1 where it may be written but not read. */
-function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?: string; folder?: string; base: Data; version: number }) {
+/** The form itself. `start` is the secret when the form opened. */
+function Writer({ kv, path: fixed, folder = '', start }: { kv: Kv; path?: string; folder?: string; start: Seen }) {
   const navigate = useNavigate()
-  const [start] = useState({ data: base, version }) // what the writer saw
+  const { version } = start
   const [name, setName] = useState(folder)
-  const [draft, setDraft] = useState<Draft>(() => draftOf(base))
+  const [draft, setDraft] = useState<Draft>(() => draftOf(start.data))
   const [review, setReview] = useState(false)
   const { data, problem: wrong } = dataOf(draft)
   const isNew = fixed === undefined
