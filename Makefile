@@ -219,6 +219,7 @@ lint-go: vet
 
 lint-ui: ui/node_modules/.package-lock.json
 	cd ui && npm run --silent check && npm run --silent lint && npm test --silent -- --reporter=dot
+	cd test/integration/ui/browser && ../../../../ui/node_modules/.bin/biome lint --error-on-warnings
 
 # With $(MAKE), the dry run of tiers_test.go would execute this.
 generated: ## regenerate ui/dist and the output of make generate, and fail if they were out of date

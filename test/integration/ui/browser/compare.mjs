@@ -1,7 +1,6 @@
 // Comparing environments, and copying a value between them.
-import { api, both, check, enter, equal, eventually, keys, nodes, signIn, tokenWith } from './lib.mjs'
+import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith } from './lib.mjs'
 
-const button = (page, name) => page.getByRole('button', { name, exact: true })
 const table = (page) => page.getByRole('region', { name: 'Comparison' })
 const dialog = (page) => page.getByRole('alertdialog')
 const rows = (page) => table(page).locator('tbody tr').evaluateAll((all) =>

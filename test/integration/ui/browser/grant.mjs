@@ -1,7 +1,6 @@
 // Giving access to a folder or secret, and listing in the policy editor.
-import { api, both, check, enter, equal, keys, retype, shots, tokenWith } from './lib.mjs'
+import { api, both, button, check, enter, equal, keys, retype, shots, tokenWith } from './lib.mjs'
 
-const button = (scope, name) => scope.getByRole('button', { name, exact: true })
 const dialogOf = (page) => page.getByRole('dialog', { name: /^Access to / })
 const rule = (path, ...capabilities) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`
 const policiesOf = async (path) => (await api('GET', path)).data.policies

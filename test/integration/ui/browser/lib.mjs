@@ -122,6 +122,8 @@ async function watched(context, url, clock = false, prepare = async () => {}) {
   return page
 }
 
+export const button = (scope, name) => scope.getByRole('button', { name, exact: true })
+
 export async function signIn(page, token) {
   await page.getByLabel('Method').selectOption('token')
   await page.getByLabel('Token', { exact: true }).fill(token)

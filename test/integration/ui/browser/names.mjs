@@ -1,10 +1,9 @@
 // One name for a person, one format for times, and durations in words.
 import { noRawValue } from './faults.mjs'
-import { api, both, enter, equal, eventually, keys, shots } from './lib.mjs'
+import { api, both, button, enter, equal, eventually, keys, shots } from './lib.mjs'
 
 const post = (path, body = {}) => api('POST', `wording/${path}`, body)
 const stored = async (path) => (await api('GET', `wording/${path}`)).data
-const button = (page, name) => page.getByRole('button', { name, exact: true })
 const go = (page, path) => page.evaluate((to) => history.pushState(history.state, '', to), `/ui${path}`)
 
 async function inspect(page, name) {

@@ -1,8 +1,7 @@
 // People: adding, resetting and removing a colleague.
 import { code } from './authenticator.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, open, shots } from './lib.mjs'
+import { api, both, button, check, enter, equal, eventually, keys, nodes, open, shots } from './lib.mjs'
 
-const button = (within, name) => within.getByRole('button', { name, exact: true })
 const alert = (page, hasText) => page.getByRole('alert').filter({ hasText }).waitFor()
 const rows = async (page, name) => (await page.getByRole('region', { name }).locator('tbody tr').allInnerTexts()).map((row) => row.replace(/\s+/g, ' ').trim())
 

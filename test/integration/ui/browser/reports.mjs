@@ -1,9 +1,8 @@
 // Access reports and stale secrets: as root, with few rights, and in a namespace.
-import { api, both, check, enter, equal, eventually, keys, retype, shots, tokenWith, until } from './lib.mjs'
+import { api, both, button, check, enter, equal, eventually, keys, retype, shots, tokenWith, until } from './lib.mjs'
 
 const secretPage = '/secrets/reports%2F/show/team/db'
 const rule = (path, capability = 'read') => `path "${path}" {\n  capabilities = ["${capability}"]\n}\n`
-const button = (page, name) => page.getByRole('button', { name, exact: true })
 const link = (page, name) => page.getByRole('link', { name, exact: true })
 const row = (page, list, hasText) => page.getByRole('list', { name: list }).locator('> li').filter({ hasText })
 const status = (page, hasText) => page.getByRole('status').filter({ hasText })

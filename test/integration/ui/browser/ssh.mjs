@@ -27,7 +27,7 @@ async function sign(page, path, values = {}) {
 }
 
 /** The principals that ssh-keygen finds in a certificate. */
-export const principals = async (path) => /Principals:([^]*)Critical/.exec(await keygen('-L', '-f', path))[1].trim().split(/\s*\n\s*/)
+export const principals = async (path) => /Principals:(.*)Critical/s.exec(await keygen('-L', '-f', path))[1].trim().split(/\s*\n\s*/)
 
 /** Generates the CA, and returns its snippets. */
 async function generateCa(page) {

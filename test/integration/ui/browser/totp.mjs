@@ -9,7 +9,10 @@ const secret = 'GEZDGNBVGY3TQOJQ'
 /** Waits until the page shows the current code of `url`, and returns it. */
 export async function currentCode(page, url) {
   let shown
-  await until(`the page shows the code of ${url}`, async () => (shown = await page.locator('.totp code').textContent()) === code(url))
+  await until(`the page shows the code of ${url}`, async () => {
+    shown = await page.locator('.totp code').textContent()
+    return shown === code(url)
+  })
   return shown
 }
 

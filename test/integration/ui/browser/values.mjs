@@ -1,7 +1,6 @@
 // Editing a value in its row, and the history of a secret.
-import { api, both, check, enter, equal, eventually, keys, nodes, signIn, tokenWith, until } from './lib.mjs'
+import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith, until } from './lib.mjs'
 
-const button = (page, name) => page.getByRole('button', { name, exact: true })
 const field = (page, key) => page.getByLabel(`Value of ${key}`, { exact: true })
 const tab = (page, name) => page.getByRole('tab', { name, exact: true }).click()
 const focused = (locator) => until(`${locator} has the focus`, () => locator.evaluate((element) => element === document.activeElement))
