@@ -5,7 +5,7 @@ import { Facts, seconds } from '../kit/parts'
 import { When } from '../kit/When'
 import { useOwnName } from './useOwnName'
 
-/** Who the reader is to the server, and for how long. */
+/** Shows the session's user, policies and expiry. */
 export default function Mine({ who, onClose }: { who: Identity; onClose: () => void }) {
   const name = useOwnName()
   return (

@@ -1,7 +1,7 @@
 import { Actor } from '../identity/Actor'
 import type { AuditRecord } from './audit'
 
-/** Who sent a request. For a login, that is who signed in. */
+/** Names the client of a request. For a login, it names the user who signed in. */
 export function Caller({ of: record }: { of: AuditRecord }) {
   const auth = record.auth ?? record.response?.auth
   if (!auth) return <span className="muted">Unauthenticated</span>

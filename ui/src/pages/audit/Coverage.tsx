@@ -1,4 +1,4 @@
-// What a search of the log left out.
+// These notes report gaps in the results of an audit search.
 import type { ReactNode } from 'react'
 import { Note } from '../../kit'
 import { withTimes } from '../../kit/When'

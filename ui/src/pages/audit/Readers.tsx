@@ -18,7 +18,7 @@ import './audit.css'
 
 const week = '604800'
 
-/** Who read one secret, according to the audit log. */
+/** Lists the readers of one secret from the audit log. */
 export default function Readers() {
   const { kv, mount, path, error } = useAddress()
   const [period, setPeriod] = useState(week)

@@ -11,7 +11,7 @@ import { findPolicies, type Grantee } from './grants'
 import { fullPath, type Level, specialPart, type Target } from './policy'
 import './grant.css'
 
-/** Access that was given, or removed if there is no level. */
+/** Describes a new grant. Without a level, it describes a removed one. */
 interface Change {
   grantee: Grantee
   level?: Level

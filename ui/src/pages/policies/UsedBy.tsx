@@ -16,7 +16,7 @@ const holdersPerPage = 24
 
 type Usage = ReturnType<typeof useUsage>
 
-/** Who uses these policies. One access review runs for all of them, and only if one has no known holder. */
+/** Finds the holders of these policies. One access review runs for all of them, and only if one has no known holder. */
 export function useUsage(policies: string[]) {
   const [readAll, setReadAll] = useState(false)
   const scan = useQuery(policyHolders(readAll))
@@ -98,7 +98,7 @@ export function UsageStatus({ usage }: { usage: Usage }) {
   return null
 }
 
-/** What even a complete check leaves out. */
+/** Names the kinds of holders that the check omits. */
 export function UsageLimits({ usage }: { usage: Usage }) {
   return (
     <p className="small muted">

@@ -16,7 +16,7 @@ interface Row {
   id: string
   label: string
   logins: Login[]
-  /** Set if there is no entity. */
+  /** Only a user without an entity has this field. */
   user?: Login
 }
 

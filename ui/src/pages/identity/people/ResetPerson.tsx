@@ -14,7 +14,7 @@ import { userOf } from './users'
 
 const unlockPath = (login: Login) => `sys/locked-users/${login.mount_accessor}/unlock/${username(login)}` as const
 
-/** What the token may reset for this person. Never one's own password: an interrupted reset would replace it without showing the new one. */
+/** Returns the resets that the token allows. It omits the caller's own password, because an interrupted reset would lock them out. */
 export function useResettable(person: Person, isSelf: boolean) {
   const logins = isSelf ? [] : person.logins.filter(hasPassword)
   const records = useQueries({ queries: logins.map(userOf) })

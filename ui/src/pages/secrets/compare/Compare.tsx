@@ -87,7 +87,7 @@ function Results({ scope, layout }: { scope: Scope; layout: Layout }) {
   )
 }
 
-/** What the table does not cover. */
+/** Reports the folders and secrets that were not compared. */
 function Omissions({ comparison, busy, readMore }: { comparison: Comparison; busy: boolean; readMore: () => void }) {
   const { secrets, pending, unlisted } = comparison
   const failed = secrets.flatMap((secret) => secret.readings).find((reading) => reading.state === 'failed')
