@@ -1,10 +1,15 @@
 // Nothing is deleted or replaced before the user has confirmed it.
 import { api, both, check, enter, equal, keys } from './lib.mjs'
 
+// The API takes these lookups as a POST. Pages send them in the background, at any time.
+const lookups = /\/(sys\/capabilities-self|sys\/leases\/lookup|auth\/token\/lookup-accessor|identity\/lookup\/\w+)$/
+
+export const isWrite = (request) => request.method() !== 'GET' && !lookups.test(request.url())
+
 /** The writes and deletions that a page sends from now on. */
 export function watchWrites(page) {
   const sent = []
-  page.on('request', (r) => { if (r.method() !== 'GET' && !/capabilities-self$|identity\/lookup\//.test(r.url())) sent.push(`${r.method()} ${new URL(r.url()).pathname}`) })
+  page.on('request', (r) => { if (isWrite(r)) sent.push(`${r.method()} ${new URL(r.url()).pathname}`) })
   return sent
 }
 

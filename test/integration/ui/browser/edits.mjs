@@ -1,5 +1,5 @@
 // Saving a form changes no field that the user did not touch.
-import { confirm, watchWrites } from './destroy.mjs'
+import { confirm, isWrite, watchWrites } from './destroy.mjs'
 import { api, both, check, enter, equal, keys, setting } from './lib.mjs'
 import { each, field, openForm, submit, withRecords } from './records.mjs'
 
@@ -10,7 +10,7 @@ async function stored(path) {
 
 /** Runs `action`, and waits for the write that it causes. */
 async function written(page, action) {
-  const [response] = await Promise.all([page.waitForResponse((r) => r.request().method() === 'POST' && !r.url().endsWith('capabilities-self')), action()])
+  const [response] = await Promise.all([page.waitForResponse((r) => isWrite(r.request())), action()])
   if (!response.ok()) throw new Error(`the write failed: ${await response.text()}`)
 }
 
