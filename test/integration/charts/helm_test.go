@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // helmBinary is the path of a helm.
@@ -33,7 +34,7 @@ func (h helmBinary) major(t *testing.T) string {
 }
 
 // releases are the commits that users may upgrade from.
-var releases = []string{"e0fdd71", "8b17094"}
+var releases = former.Releases()
 
 // released extracts the chart of a release from the history, and returns its directory.
 func (c chart) released(t *testing.T, commit string) string {

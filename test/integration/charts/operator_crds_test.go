@@ -116,7 +116,7 @@ func TestOperatorDefinitionsUnderHelm(t *testing.T) {
 		in.T, in.binary = t, h
 		in.testDefinitions()
 		for _, commit := range releases {
-			in.helm("install", operatorChart.released(t, commit), "--no-hooks")
+			in.helm("install", operatorChart.released(t, commit))
 			before := in.kubectl("get", "crd", pkiDefinition, "-o", "jsonpath={.metadata.uid}")
 			in.helm("upgrade", operatorChart.dir(), "--reuse-values")
 			in.wantOurs("after an upgrade from " + commit)

@@ -3,6 +3,7 @@
 package charts
 
 import (
+	"maps"
 	"strings"
 	"testing"
 )
@@ -21,8 +22,13 @@ func testVaultReleases(t *testing.T, r release) {
 		t.Run("from "+commit, func(t *testing.T) {
 			r.mustHelm(t, "install", vault.released(t, commit), "--no-hooks", "--set", upgradedValues)
 			kept := r.fields(t, keptFields)
+
+			// An upgrade rolls, even if the release was installed with OnDelete. See testUpdateStrategy.
+			upgraded := maps.Clone(kept)
+			upgraded["StatefulSet/vault.spec.updateStrategy"] = `{"type":"RollingUpdate"}`
 			r.mustHelm(t, "upgrade", vault.dir(), "--no-hooks", "--reuse-values")
-			r.checkFields(t, "the upgrade", keptFields, kept)
+			r.checkFields(t, "the upgrade", keptFields, upgraded)
+
 			r.mustHelm(t, "rollback", "1")
 			r.checkFields(t, "the rollback", keptFields, kept)
 			r.mustHelm(t, "uninstall")
