@@ -47,6 +47,7 @@ import * as secrets from './secrets.mjs'
 import * as services from './services.mjs'
 import * as shownOnce from './shown-once.mjs'
 import * as ssh from './ssh.mjs'
+import * as stale from './stale.mjs'
 import * as start from './start.mjs'
 import * as summaries from './summaries.mjs'
 import * as tasks from './tasks.mjs'
@@ -289,6 +290,13 @@ const parts = {
     ['role keys: PKI', roleKeys.pki],
     ['role keys: SSH', roleKeys.ssh],
     ['recover: the UI unloads its own snapshot', unload.ownSnapshot],
+    ['stale page: changed keys', stale.history],
+    ['stale page: share once', stale.share],
+    ['stale page: recover', stale.recovery],
+    ['stale page: give access', stale.grant],
+    ['stale page: reset a person', stale.reset],
+    ['stale page: remove a person', stale.removal],
+    ['restoring a version at the version limit', stale.versionLimit],
   ],
 }
 

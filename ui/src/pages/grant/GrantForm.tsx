@@ -34,24 +34,23 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
   const may = useGrants('', [policyPath(name), ...needs.map((need) => need.path)])
   const forbidden = may && needs.find((need) => need.capabilities.some((capability) => !may(need.path, capability)))
 
-  const { data: effect } = useQuery({
+  const { data: effect, refetch } = useQuery({
     ...reportOptions,
     queryKey: ['grants', target, 'effect', grantee, level],
     queryFn: (context) => grantee && predictEffect(target, grantee, level, context),
     enabled: !!grantee,
   })
   const previous = intact.find((other) => other.level !== level && effect?.assigned.includes(other.name))
-  const conflicts =
-    effect?.conflicts.map((text) => (
-      <p key={text} className="break">
-        {text}
-      </p>
-    )) ?? []
+  const conflicts = paragraphs(effect?.conflicts)
 
   async function submit(guard: Guard) {
     if (!grantee) return
-    if (conflicts.length > 0) {
-      await guard.confirm({ title: 'Give access despite other rules?', text: <div className="stack-s">{conflicts}</div>, action: 'Give access anyway' })
+
+    // The grant could override a deny that was assigned after the preview.
+    const { data: current } = await refetch({ throwOnError: true })
+    const warnings = paragraphs(current?.conflicts)
+    if (warnings.length > 0) {
+      await guard.confirm({ title: 'Give access despite other rules?', text: <div className="stack-s">{warnings}</div>, action: 'Give access anyway' })
     }
 
     const replaced = intact.map((other) => other.name)
@@ -91,6 +90,14 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
       )}
     </ActForm>
   )
+}
+
+function paragraphs(texts: string[] = []) {
+  return texts.map((text) => (
+    <p key={text} className="break">
+      {text}
+    </p>
+  ))
 }
 
 function requiredRights(grantee: Grantee, policy: { name: string; isNew: boolean }) {

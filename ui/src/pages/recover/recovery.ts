@@ -46,9 +46,9 @@ export async function preview(target: Target, wanted?: number, newest?: number) 
   return { live, conditions, result, warnings }
 }
 
-/** Throws if a record without check-and-set has changed since `seen` was read for the confirmation. */
+/** Throws if a record has changed since `seen` was read for the confirmation. Check-and-set misses a recreated secret. */
 export async function assertUnchanged(target: Target, seen?: Secret) {
-  if (target.source.v2 || !seen) return
+  if (!seen) return
   const live = await readLive(target)
   if (stringify(live?.data ?? null) !== stringify(seen.data ?? null)) {
     throw new Error(`Someone changed the live ${target.source.kind} before you confirmed, so nothing was recovered. Try again.`)

@@ -42,7 +42,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const [version, setVersion] = useState<number>()
-  const [ask, setAsk] = useState<'share' | 'all' | 'transfer'>()
+  const [ask, setAsk] = useState<'all' | 'transfer'>()
   const { tab, setTab, meta, value, missing, loading } = useSecretPage(kv, path, version)
   const { data: last, error, refetch } = value
   const data = isForbidden(error) ? undefined : last // read by someone else, who was signed in before
@@ -92,11 +92,12 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   // A confirmation keeps its version, even if a refetch finds another.
   const [deleting, setDeleting] = useState<VersionId>()
   const [destroying, setDestroying] = useState<VersionId>()
+  const [sharing, setSharing] = useState<VersionId>()
   const shown = data ?? (meta && versionIn(meta))
   const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: may(paths.meta, 'read') })
 
   const more: MenuEntry[] = [
-    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setAsk('share') }] : []),
+    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(shown) }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [
@@ -258,7 +259,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         />
       )}
       {ask === 'transfer' && <Transfer kv={kv} path={path} onClose={() => setAsk(undefined)} />}
-      {ask === 'share' && data && <Share kv={kv} path={path} version={data.version} onClose={() => setAsk(undefined)} />}
+      {sharing && data && <Share kv={kv} path={path} chosen={sharing} checkVersion={checkVersion} onClose={() => setSharing(undefined)} />}
       {deleting && (
         <Confirm
           title="Delete the current version?"

@@ -6,9 +6,18 @@ import { mayDiscard, ShownOnce } from '../../kit/leaving'
 import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
 import { type Kv, wrapSecret } from './kv'
+import type { VersionId } from './useVersionCheck'
+
+interface Props {
+  kv: Kv
+  path: string
+  chosen: VersionId
+  checkVersion: (chosen: VersionId) => Promise<void>
+  onClose: () => void
+}
 
 /** Hands a secret to someone by a link that works once. */
-export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; version: number; onClose: () => void }) {
+export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
   const [ttl, setTtl] = useState('1800')
   const [wrapped, setWrapped] = useState<WrapInfo>()
   const [busy, setBusy] = useState(false)
@@ -16,7 +25,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
   const go = async () => {
     setBusy(true)
     try {
-      setWrapped(await wrapSecret(kv, path, version, Number(ttl)))
+      if (kv.v2) await checkVersion(chosen)
+      setWrapped(await wrapSecret(kv, path, chosen.version, Number(ttl)))
     } catch (e) {
       setProblem(e)
     }

@@ -172,7 +172,8 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
       )}
       {ask?.kind === 'rollback' && (
         <Confirm title={`Restore version ${ask.version}?`} action="Restore" look="primary" run={() => rollback(ask)} onClose={() => setAsk(undefined)}>
-          The data of this version is saved as a new version, {meta.current_version + 1}. Existing versions do not change.
+          The data of this version is saved as a new version, {meta.current_version + 1}. If that exceeds the version limit, the oldest versions are deleted
+          permanently.
         </Confirm>
       )}
     </div>

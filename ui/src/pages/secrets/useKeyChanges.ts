@@ -1,8 +1,9 @@
+import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { limited } from '../../api/limit'
 import { session } from '../../api/session'
 import { type KeyChanges, readKeyChanges } from './keyChanges'
-import { isDeleted, type Kv, type Metadata, readSecret } from './kv'
+import { isDeleted, type Kv, type Metadata, metadata, readSecret } from './kv'
 
 /** How many versions one click compares. */
 const batchSize = 10
@@ -25,6 +26,7 @@ function whyUnknown(meta: Metadata, version: number): string | undefined {
 
 /** The keys that versions changed. Each read is audited and counts as a use, so only `load` reads, and nothing is refetched. */
 export function useKeyChanges(kv: Kv, path: string, meta: Metadata) {
+  const client = useQueryClient()
   const [results, setResults] = useState<Record<string, KeyChangesState>>({})
 
   // A secret that is deleted and created again reuses its version numbers.
@@ -43,12 +45,21 @@ export function useKeyChanges(kv: Kv, path: string, meta: Metadata) {
 
   const store = (version: number, state: KeyChangesState) => setResults((all) => ({ ...all, [idOf(version)]: state }))
 
+  // The keys appear beside the author and time in `meta`, so they must come from the same write.
+  const readListed = async (version: number) => {
+    const stored = await readSecret(kv, path, version)
+    if (stored.created === meta.versions[version]?.created_time) return stored.data
+
+    void client.invalidateQueries({ queryKey: metadata(kv, path).queryKey })
+    throw new Error(`Version ${version} was replaced.`)
+  }
+
   /** Loads a batch of versions, from `newest` down. */
   const load = async (newest: number) => {
     const batch = Array.from({ length: Math.min(batchSize, newest) }, (_, i) => newest - i).filter(needsRead)
     for (const version of batch) store(version, 'loading')
 
-    const read = (version: number) => limited(session.signal(), async () => (await readSecret(kv, path, version)).data)
+    const read = (version: number) => limited(session.signal(), () => readListed(version))
     for (const [version, changes] of await readKeyChanges(batch, read)) store(version, changes)
   }
 

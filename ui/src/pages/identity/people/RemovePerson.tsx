@@ -3,7 +3,7 @@ import { useNavigate } from '@tanstack/react-router'
 import type { Confirmed } from '../../../api/permits'
 import { Confirm, Note, toast } from '../../../kit'
 import { externalLogins, mountName, type Person } from './person'
-import { removePerson } from './remove'
+import { EntityGone, removePerson } from './remove'
 
 export function RemovePerson({ person, onClose }: { person: Person; onClose: () => void }) {
   const client = useQueryClient()
@@ -15,6 +15,10 @@ export function RemovePerson({ person, onClose }: { person: Person; onClose: () 
       const { isKept } = await removePerson(client, person, confirmed)
       toast(isKept ? `${person.label} is blocked, and their tokens are revoked.` : `${person.label} was removed.`)
       await navigate({ to: '/identity', ignoreBlocker: true })
+    } catch (error) {
+      // The refetch replaces this dialog with "no such entity", which looks like success.
+      if (error instanceof EntityGone) toast(error.message, 'bad')
+      throw error
     } finally {
       for (const key of ['identity', 'mfa', 'tokens']) void client.invalidateQueries({ queryKey: [key] })
     }

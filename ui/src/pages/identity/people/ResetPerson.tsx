@@ -6,7 +6,8 @@ import { useMay } from '../../../api/queries'
 import { Check, Confirm, Note, toast } from '../../../kit'
 import { methods } from '../../factors/factors'
 import { random } from '../../secrets/Generate'
-import { externalLogins, hasPassword, type Login, mountName, type Person, username, userPath } from './person'
+import { externalLogins, hasPassword, type Login, mountName, type Person, sameLogins, username, userPath } from './person'
+import { reload } from './remove'
 import { useRights } from './rights'
 import { runSteps, type Step } from './steps'
 import { revokeRights, revokeTokens } from './tokens'
@@ -53,8 +54,17 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
     }
   }
 
+  // A login on this page may now be somebody else's, and a new one would keep its password.
+  async function checkLogins() {
+    if (!person.entity) return
+
+    const current = await reload(person)
+    if (!sameLogins(current, person)) throw new Error('Their logins changed, so nothing was reset. Reload the page.')
+  }
+
   async function run(confirmed: Confirmed) {
     if (!password && !factors && !sessions) throw new Error('Choose what to reset.')
+    await checkLogins()
 
     const generated = random()
     const passwordSteps = may.users.map(

@@ -36,6 +36,11 @@ export const mountName = (login: Pick<Login, 'mount_path'>) => login.mount_path.
 /** Tokens and enforcements keep the IDs of merged entities. */
 export const entityIds = (entity?: Entity) => (entity ? [entity.id, ...(entity.merged_entity_ids ?? [])] : [])
 
+export function sameLogins(a: Person, b: Person) {
+  const keys = ({ entity, logins }: Person) => JSON.stringify([entityIds(entity), logins.map((login) => [login.mount_accessor, login.name])])
+  return keys(a) === keys(b)
+}
+
 export function ownsToken({ entity, logins }: Person, token: { entity_id: string; path: string }) {
   if (entityIds(entity).includes(token.entity_id)) return true
 

@@ -6,7 +6,7 @@ import { reread } from '../../../api/records'
 import { session } from '../../../api/session'
 import { enforcements } from '../../factors/factors'
 import type { Entity } from '../identity'
-import { entityIds, externalLogins, hasPassword, isSelf, type Person, userPath } from './person'
+import { externalLogins, hasPassword, isSelf, type Person, sameLogins, userPath } from './person'
 import type { Right } from './rights'
 import { isOwnRule } from './rules'
 import { runSteps } from './steps'
@@ -18,14 +18,20 @@ export function removeRights({ entity, logins }: Person): Right[] {
   return [entity ? [`identity/entity/id/${entity.id}`, 'update', 'delete'] : ['identity/lookup/entity', 'update'], ...users, ...revokeRights]
 }
 
+export class EntityGone extends Error {
+  constructor({ label }: Person) {
+    super(`The entity of ${label} no longer exists, but their logins may still work. Check the list of people.`)
+  }
+}
+
 /** The person may have gained a login or an entity since the page loaded. */
-async function reload(person: Person): Promise<Person> {
+export async function reload(person: Person): Promise<Person> {
   const [login] = person.logins
   try {
     const entity = person.entity ? await readEntity(person.entity.id) : login && (await entityOf(login))
     return entity ? { ...person, entity, logins: entity.aliases } : person
   } catch (error) {
-    throw isMissing(error) ? new Error(`${person.label} was already deleted or merged. Check the list of people.`) : error
+    throw isMissing(error) ? new EntityGone(person) : error
   }
 }
 
@@ -36,9 +42,8 @@ async function block(entity: Entity) {
 
 /** A first sign-in, a new alias or a merge during the removal leaves access that the earlier steps did not see. */
 async function checkUnchanged(before: Person) {
-  const keys = ({ entity, logins }: Person) => JSON.stringify([entityIds(entity), logins.map((login) => [login.mount_accessor, login.name])])
   const after = await reload(before)
-  if (keys(after) !== keys(before)) throw new Error('Their logins changed meanwhile. Press Remove again.')
+  if (!sameLogins(after, before)) throw new Error('Their logins changed meanwhile. Press Remove again.')
   if (after.entity && !after.entity.disabled) throw new Error('Somebody unblocked them meanwhile.')
 }
 
