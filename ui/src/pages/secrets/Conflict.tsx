@@ -39,7 +39,7 @@ export function Conflict({
   return (
     <Dialog title="Someone saved before you" onClose={onClose} wide>
       <Note kind="warn">
-        {version > 0 ? `Version ${version}` : 'Another value'} was saved while you were editing. Nothing is lost or overwritten. Choose a value for each key,
+        {version > 0 ? `Version ${version}` : 'Another value'} was saved while you were editing. Your changes are not saved yet. Choose a value for each key,
         then save.
       </Note>
       <div className="diff-wrap" tabIndex={0} role="region" aria-label="Conflicting changes">
