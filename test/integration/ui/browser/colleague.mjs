@@ -1,5 +1,6 @@
 // A colleague's first and last day, all by clicking.
 import { compareColumns, fillGap } from './compare.mjs'
+import { settled, trackRequests } from './faults.mjs'
 import { giveAccess } from './grant.mjs'
 import { api, enter, equal, keys, nodes } from './lib.mjs'
 import { addColleague, openPerson, removeColleague, signInAndEnrol } from './people.mjs'
@@ -46,11 +47,13 @@ export async function joinsAndLeaves() {
   equal(await hers.getByText('bank').count(), 0, 'names from the other folder')
   equal(await status(token, 'secret/data/payroll/bank'), 403, 'her read in the other folder')
 
+  trackRequests(hers)
   await openFromSecrets(hers, 'secret/', 'billing/')
   await compareColumns(hers, ['dev/', 'prod/'])
   await fillGap(hers, 'port', 'billing/prod/db')
   equal(await stored('billing/prod/db'), { password: 'prod-password', port: 5432 }, 'the secret that had a gap')
 
+  await settled(hers) // a refetch in flight would end her session before the reload
   await removeColleague(admin, 'mira')
   equal(await status(token, 'secret/data/billing/dev/db'), 403, 'her read after the removal')
   await hers.reload()

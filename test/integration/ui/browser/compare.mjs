@@ -1,4 +1,5 @@
 // Comparing environments, and copying a value between them.
+import { settled, trackRequests } from './faults.mjs'
 import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith } from './lib.mjs'
 
 const table = (page) => page.getByRole('region', { name: 'Comparison' })
@@ -121,7 +122,7 @@ export const guards = withMount('kv-v2', async () => {
   }, 'envs')
   const target = 'shop/staging/db'
 
-  const page = await enter(token, folder)
+  const page = trackRequests(await enter(token, folder))
   await compareColumns(page, ['dev/', 'staging/', 'prod/'])
   await eventually(() => rows(page), ['db a | Present | Missing Add… | No access', 'db b | Missing | Present | No access'], 'the table')
   await page.getByText('Could not list shop/prod/.').waitFor()
@@ -142,6 +143,7 @@ export const guards = withMount('kv-v2', async () => {
   await expectRefusal(page, 'a', target, target)
   await eventually(() => rows(page), ['db a | Present | Deleted | No access'], 'the table after the deletion')
 
+  await settled(page) // a refetch in flight would end the session before the click
   await api('POST', 'auth/token/revoke', { token })
   await button(page, 'Compare again').click()
   await signIn(page, keys.root)

@@ -1,4 +1,5 @@
 // Giving access to a folder or secret, and listing in the policy editor.
+import { settled, trackRequests } from './faults.mjs'
 import { api, both, button, check, enter, equal, keys, retype, shots, tokenWith } from './lib.mjs'
 
 const dialogOf = (page) => page.getByRole('dialog', { name: /^Access to / })
@@ -74,16 +75,18 @@ export const folder = withGrace(async (grace) => {
     equal(await isAllowed(grace, method, `granted/${path}`), false, `${method} ${path}`)
   }
 
-  const hers = await enter(grace, '/secrets')
+  const hers = trackRequests(await enter(grace, '/secrets'))
   for (const name of [/^granted\//, /^billing\//, /^db/]) await hers.getByRole('main').getByRole('link', { name }).first().click()
   await hers.getByText('password', { exact: true }).waitFor()
   await hers.getByRole('tab', { name: 'Access' }).click()
   await hers.getByText('To see who else has access').waitFor()
+  await settled(hers)
   equal(await button(hers, 'Give access').count(), 0, 'her buttons')
 
   await button(hers, 'More about this secret').click()
   await hers.getByRole('menuitem', { name: 'Copy or move' }).click()
   await hers.getByLabel('New path').fill('billing/copy')
+  await settled(hers)
   equal(await button(hers, 'Move or rename').count(), 0, 'offers to move')
   await button(hers.getByRole('dialog'), 'Copy').click()
   await hers.getByText('copied to billing/copy').waitFor()
@@ -95,6 +98,7 @@ export const folder = withGrace(async (grace) => {
   const viewer = await dialogOf(page).locator('code').first().innerText()
   await submit(page)
   await page.getByText('Grace is now a viewer.').waitFor()
+  await dialogOf(page).getByRole('listitem').filter({ hasText: 'Grace' }).getByText('Viewer').waitFor() // her old row would remove the old policy
   equal(await policiesOf('identity/entity/name/Grace'), [viewer], 'her policies after a change of level')
 
   await choose(page, 'finance (group)', 'Editor')

@@ -1,5 +1,6 @@
 // People: adding, resetting and removing a colleague.
 import { code } from './authenticator.mjs'
+import { settled, trackRequests } from './faults.mjs'
 import { api, both, button, check, enter, equal, eventually, keys, nodes, open, shots } from './lib.mjs'
 
 const alert = (page, hasText) => page.getByRole('alert').filter({ hasText }).waitFor()
@@ -37,7 +38,7 @@ export async function addColleague(page, name, { groups = [] } = {}) {
 
 /** Signs in at userpass/ in a new window, and enrols an authenticator app. Returns the page and its token. */
 export async function signInAndEnrol(name, password, { namespace = '' } = {}) {
-  const page = await open(`${nodes[0]}/ui/secrets${namespace && `?namespace=${namespace}`}`)
+  const page = trackRequests(await open(`${nodes[0]}/ui/secrets${namespace && `?namespace=${namespace}`}`))
   await page.getByLabel('Method').selectOption({ label: 'Username and password' })
   await page.getByLabel('Username', { exact: true }).fill(name)
   await page.getByLabel('Password', { exact: true }).fill(password)
@@ -46,6 +47,7 @@ export async function signInAndEnrol(name, password, { namespace = '' } = {}) {
   await page.getByRole('textbox', { name: 'Code' }).fill(code((await enrolment.json()).data.url))
   const [login] = await Promise.all([page.waitForResponse(/mfa\/validate$/), button(page, 'Sign in').click()])
   await page.getByRole('navigation', { name: 'Main' }).waitFor()
+  await settled(page) // a request in flight would notice a revocation before the caller expects it
   return { page, token: (await login.json()).auth.client_token }
 }
 
@@ -109,6 +111,7 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
   check((await get('auth/token/lookup-self', first.token)).ttl <= 12 * 3600, 'her session lasts over 12 hours')
   await openPerson(first.page, 'grace')
   await first.page.getByText('this session').waitFor()
+  await settled(first.page)
   equal(await button(first.page, 'Remove…').count(), 0, 'buttons to remove herself')
   await look(first.page, 'person')
   await button(first.page, 'Reset…').click()
@@ -223,7 +226,9 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
 
   await post('sys/policies/acl/viewer', { policy: 'path "identity/entity/*" { capabilities = ["read", "list"] }' })
   const viewer = await enter((await post('auth/token/create', { policies: ['viewer'] })).auth.client_token, `/identity?namespace=${namespace}`)
+  trackRequests(viewer)
   await openPerson(viewer, 'barbara (userpass)')
   for (const text of ['Unknown: the rules could not be read', 'This list is incomplete', 'may not list sessions']) await viewer.getByText(text).waitFor()
+  await settled(viewer)
   equal(await viewer.locator('main').getByRole('button').allInnerTexts(), [], 'the buttons of a viewer')
 })

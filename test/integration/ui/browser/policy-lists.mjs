@@ -1,4 +1,5 @@
 // The list of policies says what each covers and who uses it, and forms choose policies with chips.
+import { settled, trackRequests } from './faults.mjs'
 import { chips, click, look, withNamespace } from './forms.mjs'
 import { api, axe, enter, equal, eventually, keys } from './lib.mjs'
 
@@ -95,10 +96,11 @@ export const chooseWithChips = () => withNamespace('chips', async () => {
   equal(await created(page), ['app-a', 'billing', 'default', 'deploy'], 'with text that is not a chip yet')
 
   const { auth } = await api('POST', 'chips/auth/token/create', { policies: ['billing', 'deploy'] })
-  const narrow = await enter(auth.client_token, '/tokens?namespace=chips')
+  const narrow = trackRequests(await enter(auth.client_token, '/tokens?namespace=chips'))
   await narrow.getByRole('tab', { name: 'Look up', selected: true }).waitFor()
   await click(narrow, 'tab', 'Create a token')
   await narrow.getByLabel('Policies').fill('deploy')
+  await settled(narrow)
   equal(await narrow.getByText('There is no policy').count(), 0, 'warnings without list')
   equal(await created(narrow), ['default', 'deploy'], 'without list')
 })

@@ -1,4 +1,5 @@
 // Editing a value in its row, and the history of a secret.
+import { settled, trackRequests } from './faults.mjs'
 import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith, until } from './lib.mjs'
 
 const field = (page, key) => page.getByLabel(`Value of ${key}`, { exact: true })
@@ -78,7 +79,7 @@ export const editInRow = withMount('2', async () => {
 export const keepInput = withMount('2', async () => {
   await put({ a: 'old', b: 'old' })
   const token = await tokenWith({ 'rows/*': ['read', 'update'] }, 'rows')
-  const page = await enter(token, secretPage)
+  const page = trackRequests(await enter(token, secretPage))
 
   // A refetch does not move the base of the edit.
   await typeValue(page, 'a', 'mine')
@@ -102,6 +103,7 @@ export const keepInput = withMount('2', async () => {
   await typeValue(page, 'a', 'kept')
   await page.keyboard.press('Enter')
   await page.getByText('Version 4 was saved').waitFor()
+  await settled(page) // a refetch in flight would end the session before the next click
   await page.unrouteAll()
 
   await api('POST', 'auth/token/revoke', { token })
@@ -118,6 +120,7 @@ export const keepInput = withMount('2', async () => {
   equal(await field(page, 'a').inputValue(), 'late', 'the input after a deletion')
 
   await tab(page, 'Versions')
+  await settled(page) // the list must show the deletion above, and none of those below
   await button(page, 'Version 2').click()
   await page.getByRole('menuitem', { name: 'Restore' }).click()
   await api('POST', 'rows/delete/app', { versions: [2] })
@@ -154,7 +157,7 @@ export const keepInput = withMount('2', async () => {
 export const replacedVersion = withMount('2', async () => {
   await put({ a: 'first' })
   const withoutMetadata = await tokenWith({ 'rows/*': ['read', 'update', 'delete'], 'rows/metadata/*': ['deny'] }, 'rows')
-  const page = await enter(withoutMetadata, secretPage)
+  const page = trackRequests(await enter(withoutMetadata, secretPage))
   const refusal = page.getByText('was removed or replaced')
   const choose = async (action) => {
     await button(page, 'More about this secret').click()
@@ -162,6 +165,7 @@ export const replacedVersion = withMount('2', async () => {
   }
 
   for (const action of ['Delete', 'Destroy']) {
+    await settled(page) // regaining the focus starts no refetch while one is in flight
     await choose(action)
     await recreate({ [`after${action}`]: 'kept' })
     await refetch(page)
