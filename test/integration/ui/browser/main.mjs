@@ -283,6 +283,7 @@ const parts = {
     ['policies are chosen with chips', policyLists.chooseWithChips],
     ['people: add, reset and remove', people.lifecycle],
     ['people: guards', people.guards],
+    ['people: a reset before the rights have loaded', people.lateRights],
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
     ['outage: an open page, and the idle limit', outage.openPage],
     ['outage: a login, a new tab and signing out', outage.loginAndSignOut],

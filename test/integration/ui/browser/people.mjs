@@ -232,3 +232,25 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   await settled(viewer)
   equal(await viewer.locator('main').getByRole('button').allInnerTexts(), [], 'the buttons of a viewer')
 })
+
+/** Rights that are cached from another person's page enable "Reset…" before the right to set this password is known. */
+export const lateRights = inNamespace('late-rights', async ({ namespace, post }) => {
+  await post('sys/auth/userpass', { type: 'userpass' })
+  for (const name of ['ann', 'bob']) await post(`auth/userpass/users/${name}`, { password: 'old' })
+  const page = trackRequests(await enter(keys.root, `/identity?namespace=${namespace}`))
+  await openPerson(page, 'ann (userpass)')
+  await settled(page)
+
+  const held = new Promise((resolve) => page.route('**/capabilities-self', (route) => {
+    return route.request().postData().includes('bob/password') ? resolve(route) : route.fallback()
+  }))
+  await openPerson(page, 'bob (userpass)')
+  await button(page, 'Reset…').click()
+  await page.getByLabel('Revoke their sessions').waitFor()
+  await (await held).continue()
+  check(await page.getByLabel('Generate a new password').isChecked(), 'the reset would keep the old password')
+
+  await button(page, 'Reset').click()
+  await takePassword(page)
+  equal(await accepted(post('auth/userpass/login/bob', { password: 'old' }, '')), false, 'a login with the old password')
+})

@@ -40,9 +40,13 @@ interface Props {
 
 export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props) {
   const client = useQueryClient()
-  const [password, setPassword] = useState(may.users.length > 0)
+  const [wantsPassword, setWantsPassword] = useState(true)
   const [factors, setFactors] = useState(false)
-  const [sessions, setSessions] = useState(may.sessions)
+  const [wantsSessions, setWantsSessions] = useState(true)
+
+  // The rights can finish loading after the dialog opens.
+  const password = wantsPassword && may.users.length > 0
+  const sessions = wantsSessions && may.sessions
 
   // A new password cancels that user's pending logins. Deleting factors cancels those of every auth method.
   const replacesAllLogins = password && externalLogins(person.logins).length === 0
@@ -93,7 +97,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
     <Confirm title={`Reset ${person.label}`} action="Reset" waits run={run} onClose={onClose}>
       <div className="stack">
         {may.users.length > 0 && (
-          <Check checked={password} onChange={setPassword}>
+          <Check checked={password} onChange={setWantsPassword}>
             Generate a new password for {may.users.map(mountName).join(' and ')}
           </Check>
         )}
@@ -103,7 +107,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
           </Check>
         )}
         {may.sessions && (
-          <Check checked={sessions} onChange={setSessions}>
+          <Check checked={sessions} onChange={setWantsSessions}>
             {isSelf ? 'Revoke your other sessions' : 'Revoke their sessions'}
           </Check>
         )}
