@@ -1,5 +1,5 @@
 // Pages that stay open while their data is replaced. A recreated secret reuses version numbers, as after a snapshot restore.
-import { confirm } from './destroy.mjs'
+import { confirm, watchWrites } from './destroy.mjs'
 import { api, button, enter, equal, eventually, keys } from './lib.mjs'
 import { loadByApi, takeSnapshot, unloadAll } from './recover.mjs'
 
@@ -53,9 +53,36 @@ export const share = withSecret(async () => {
   await button(page, 'Show first').waitFor()
   await choose(page, 'More about this secret', 'Share once')
   await recreate({ second: 'private' })
+  const wrapped = []
+  page.on('request', (r) => { if (r.headers()['x-vault-wrap-ttl']) wrapped.push(r.url()) })
   await button(page, 'Create link').click()
   await page.getByText('was removed or replaced').waitFor()
+  equal(wrapped, [], 'wrapped reads')
+
+  await shareWithoutMetadata()
 })
+
+/** The token has the read capability on the metadata, but a plain read is refused. */
+async function shareWithoutMetadata() {
+  const policy = `
+    path "replaced/data/app" { capabilities = ["read"] }
+    path "replaced/*" {
+      capabilities = ["read"]
+      min_wrapping_ttl = "1s"
+    }`
+  await api('POST', 'sys/policies/acl/replaced', { policy })
+  const token = (await api('POST', 'auth/token/create', { policies: ['replaced'] })).auth.client_token
+  try {
+    const page = await enter(token, secretPage)
+    await button(page, 'Show second').waitFor()
+    await choose(page, 'More about this secret', 'Share once')
+    await button(page, 'Create link').click()
+    await page.getByText('The link works once').waitFor()
+  } finally {
+    await api('POST', 'auth/token/revoke', { token })
+    await api('DELETE', 'sys/policies/acl/replaced')
+  }
+}
 
 export const recovery = withSecret(async () => {
   await loadByApi(await takeSnapshot())
@@ -67,6 +94,7 @@ export const recovery = withSecret(async () => {
     await recreate({ third: 'c' })
     await confirm(page, 'Recover')
     await page.getByText('so nothing was recovered').waitFor()
+    equal((await api('GET', 'replaced/data/app')).data.data, { third: 'c' }, 'the live secret')
   } finally {
     await unloadAll()
   }
@@ -84,8 +112,29 @@ export const grant = withSecret(async () => {
     await submit.click({ trial: true })
 
     await api('POST', entity, { policies: ['replaced'] })
+    const sent = watchWrites(page)
+    const declineWarning = async () => {
+      await button(page, 'Give access anyway').waitFor()
+      await confirm(page, 'Cancel')
+      equal(sent, [], 'writes')
+    }
     await submit.click()
-    await button(page, 'Give access anyway').waitFor()
+    await declineWarning()
+
+    // A recheck that cannot read the deny does not clear the warning.
+    const denyPolicy = '**/v1/sys/policies/acl/replaced'
+    await page.route(denyPolicy, (route) => route.fulfill({ status: 403, json: { errors: ['permission denied'] } }))
+    await submit.click()
+    await declineWarning()
+    await page.unroute(denyPolicy)
+
+    // Nor does a change to the form while the recheck is in flight.
+    await page.route(denyPolicy, async (route) => {
+      await page.getByLabel('Person or group').selectOption('')
+      await route.continue()
+    }, { times: 1 })
+    await submit.click()
+    await declineWarning()
   } finally {
     for (const path of [entity, 'sys/policies/acl/replaced']) await api('DELETE', path)
   }
@@ -103,8 +152,10 @@ export async function reset() {
     await page.getByLabel('Generate a new password').check()
 
     await api('DELETE', `identity/entity-alias/id/${alias.id}`)
+    const sent = watchWrites(page)
     await confirm(page, 'Reset')
     await page.getByText('so nothing was reset').waitFor()
+    equal(sent, [], 'writes')
   } finally {
     for (const path of [`identity/entity/id/${id}`, 'sys/auth/replaced']) await api('DELETE', path)
   }
@@ -115,7 +166,11 @@ export async function removal() {
   const page = await enter(keys.root, `/identity/entity/${id}`)
   await button(page, 'Remove…').click()
   await api('DELETE', `identity/entity/id/${id}`)
-  await confirm(page, 'Remove', 'replaced')
+  const sent = watchWrites(page)
+
+  // The toast expires, so wait for it from before the click.
+  const toast = page.locator('.toast', { hasText: 'Check the list of people' })
+  await Promise.all([toast.waitFor(), confirm(page, 'Remove', 'replaced')])
   await page.getByText('There is no such entity').waitFor()
-  equal(await page.getByText('Check the list of people').count(), 1, 'warnings after the dialog has closed')
+  equal(sent, [], 'writes')
 }

@@ -1,7 +1,8 @@
-import { useQuery } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { reportOptions } from '../../api/access'
 import type { Capability } from '../../api/queries'
+import { session } from '../../api/session'
 import { useGrants } from '../../api/useGrants'
 import { capital, Loading, Note, Segments, Select, TextField } from '../../kit'
 import type { Guard } from '../../kit/guard'
@@ -21,6 +22,7 @@ interface Props {
 }
 
 export function GrantForm({ target, grantees, policies, onGive }: Props) {
+  const client = useQueryClient()
   const [grantee, setGrantee] = useState<Grantee>()
   const [level, setLevel] = useState<Level>('viewer')
 
@@ -34,21 +36,33 @@ export function GrantForm({ target, grantees, policies, onGive }: Props) {
   const may = useGrants('', [policyPath(name), ...needs.map((need) => need.path)])
   const forbidden = may && needs.find((need) => need.capabilities.some((capability) => !may(need.path, capability)))
 
-  const { data: effect, refetch } = useQuery({
+  const queryKey = ['grants', target, 'effect', grantee, level]
+  const { data: effect } = useQuery({
     ...reportOptions,
-    queryKey: ['grants', target, 'effect', grantee, level],
+    queryKey,
     queryFn: (context) => grantee && predictEffect(target, grantee, level, context),
     enabled: !!grantee,
   })
   const previous = intact.find((other) => other.level !== level && effect?.assigned.includes(other.name))
   const conflicts = paragraphs(effect?.conflicts)
 
+  // The grant could override a deny that was assigned after the preview. This is not a refetch, which a change to the form would cancel.
+  async function recheckConflicts(grantee: Grantee) {
+    const signal = session.signal()
+    const current = await predictEffect(target, grantee, level, { client, signal })
+    signal.throwIfAborted()
+
+    // A rule that could not be read again may still apply.
+    const earlier = effect && current.unchecked.length > 0 ? effect.conflicts : []
+    const all = [...new Set([...earlier, ...current.conflicts])]
+    client.setQueryData(queryKey, (preview) => preview && { ...current, conflicts: all })
+    return all
+  }
+
   async function submit(guard: Guard) {
     if (!grantee) return
 
-    // The grant could override a deny that was assigned after the preview.
-    const { data: current } = await refetch({ throwOnError: true })
-    const warnings = paragraphs(current?.conflicts)
+    const warnings = paragraphs(await recheckConflicts(grantee))
     if (warnings.length > 0) {
       await guard.confirm({ title: 'Give access despite other rules?', text: <div className="stack-s">{warnings}</div>, action: 'Give access anyway' })
     }

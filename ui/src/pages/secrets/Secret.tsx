@@ -94,7 +94,9 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const [destroying, setDestroying] = useState<VersionId>()
   const [sharing, setSharing] = useState<VersionId>()
   const shown = data ?? (meta && versionIn(meta))
-  const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: may(paths.meta, 'read') })
+
+  // The capability is not enough: a policy that requires wrapping refuses a plain read.
+  const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: !!meta && may(paths.meta, 'read') })
 
   const more: MenuEntry[] = [
     ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(shown) }] : []),
