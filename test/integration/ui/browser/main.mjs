@@ -293,6 +293,7 @@ const parts = {
     ['recover: the UI unloads its own snapshot', unload.ownSnapshot],
     ['stale page: changed keys', stale.history],
     ['stale page: share once', stale.share],
+    ['stale page: share once in KV 1', stale.shareUnversioned],
     ['stale page: recover', stale.recovery],
     ['stale page: give access', stale.grant],
     ['stale page: reset a person', stale.reset],

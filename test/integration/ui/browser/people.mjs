@@ -233,7 +233,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   equal(await viewer.locator('main').getByRole('button').allInnerTexts(), [], 'the buttons of a viewer')
 })
 
-/** Rights that are cached from another person's page enable "Reset…" before the right to set this password is known. */
+/** Rights that are cached from another person's page must not enable "Reset…" before the right to set this password is known. */
 export const lateRights = inNamespace('late-rights', async ({ namespace, post }) => {
   await post('sys/auth/userpass', { type: 'userpass' })
   for (const name of ['ann', 'bob']) await post(`auth/userpass/users/${name}`, { password: 'old' })
@@ -245,9 +245,9 @@ export const lateRights = inNamespace('late-rights', async ({ namespace, post })
     return route.request().postData().includes('bob/password') ? resolve(route) : route.fallback()
   }))
   await openPerson(page, 'bob (userpass)')
-  await button(page, 'Reset…').click()
-  await page.getByLabel('Revoke their sessions').waitFor()
+  equal(await button(page, 'Reset…').count(), 0, 'offers of a reset without the password')
   await (await held).continue()
+  await button(page, 'Reset…').click()
   check(await page.getByLabel('Generate a new password').isChecked(), 'the reset would keep the old password')
 
   await button(page, 'Reset').click()

@@ -84,6 +84,26 @@ async function shareWithoutMetadata() {
   }
 }
 
+export async function shareUnversioned() {
+  await api('POST', 'sys/mounts/replaced', { type: 'kv' })
+  try {
+    await api('POST', 'replaced/app', { first: 'a' })
+    const page = await enter(keys.root, secretPage)
+    await button(page, 'Show first').waitFor()
+    await choose(page, 'More about this secret', 'Share once')
+
+    await api('POST', 'replaced/app', { second: 'private' })
+    await button(page, 'Create link').click()
+    await page.getByText('so nothing was shared').waitFor()
+
+    await api('POST', 'replaced/app', { first: 'a' })
+    await button(page, 'Create link').click()
+    await page.getByText('The link works once').waitFor()
+  } finally {
+    await api('DELETE', 'sys/mounts/replaced')
+  }
+}
+
 export const recovery = withSecret(async () => {
   await loadByApi(await takeSnapshot())
   try {

@@ -92,14 +92,14 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   // A confirmation keeps its version, even if a refetch finds another.
   const [deleting, setDeleting] = useState<VersionId>()
   const [destroying, setDestroying] = useState<VersionId>()
-  const [sharing, setSharing] = useState<VersionId>()
+  const [sharing, setSharing] = useState<typeof data>()
   const shown = data ?? (meta && versionIn(meta))
 
   // The capability is not enough: a policy that requires wrapping refuses a plain read.
   const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: !!meta && may(paths.meta, 'read') })
 
   const more: MenuEntry[] = [
-    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(shown) }] : []),
+    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [

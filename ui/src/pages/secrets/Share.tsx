@@ -5,13 +5,13 @@ import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
 import { mayDiscard, ShownOnce } from '../../kit/leaving'
 import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
-import { type Kv, wrapSecret } from './kv'
+import { type Kv, readSecret, type Secret, same, wrapSecret } from './kv'
 import type { VersionId } from './useVersionCheck'
 
 interface Props {
   kv: Kv
   path: string
-  chosen: VersionId
+  chosen: Secret
   checkVersion: (chosen: VersionId) => Promise<void>
   onClose: () => void
 }
@@ -22,10 +22,18 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
   const [wrapped, setWrapped] = useState<WrapInfo>()
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
+
+  async function checkUnchanged() {
+    if (kv.v2) return checkVersion(chosen)
+
+    const stored = await readSecret(kv, path)
+    if (!same(stored.data, chosen.data)) throw new Error('Somebody changed this secret, so nothing was shared. Reload the page.')
+  }
+
   const go = async () => {
     setBusy(true)
     try {
-      if (kv.v2) await checkVersion(chosen)
+      await checkUnchanged()
       setWrapped(await wrapSecret(kv, path, chosen.version, Number(ttl)))
     } catch (e) {
       setProblem(e)

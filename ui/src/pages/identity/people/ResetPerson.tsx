@@ -27,7 +27,10 @@ export function useResettable(person: Person, isSelf: boolean) {
   const mayDestroy = useRights(known.map((method) => [`identity/mfa/method/${method.type}/admin-destroy`, 'update']))
   const mayRevoke = useRights(revokeRights)
 
-  return { users: maySetPasswords ? users : [], lockouts: !!mayUnlock, factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: !!mayRevoke }
+  // Offer nothing until both rights are known, or an early reset would keep the password or the sessions.
+  if (maySetPasswords === undefined || mayRevoke === undefined) return { users: [], lockouts: false, factors: false, sessions: false }
+
+  return { users: maySetPasswords ? users : [], lockouts: !!mayUnlock, factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: mayRevoke }
 }
 
 interface Props {
@@ -44,7 +47,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
   const [factors, setFactors] = useState(false)
   const [wantsSessions, setWantsSessions] = useState(true)
 
-  // The rights can finish loading after the dialog opens.
+  // The logins and rights can change while the dialog is open.
   const password = wantsPassword && may.users.length > 0
   const sessions = wantsSessions && may.sessions
 
