@@ -92,9 +92,14 @@ export async function shareUnversioned() {
     await button(page, 'Show first').waitFor()
     await choose(page, 'More about this secret', 'Share once')
 
-    await api('POST', 'replaced/app', { second: 'private' })
+    // The write comes at the last moment before the wrap.
+    await page.route('**/v1/replaced/app*', async (route) => {
+      if (route.request().headers()['x-vault-wrap-ttl']) await api('POST', 'replaced/app', { second: 'private' })
+      await route.continue()
+    })
     await button(page, 'Create link').click()
     await page.getByText('so nothing was shared').waitFor()
+    await page.unrouteAll()
 
     await api('POST', 'replaced/app', { first: 'a' })
     await button(page, 'Create link').click()

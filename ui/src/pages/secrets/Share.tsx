@@ -34,7 +34,11 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
     setBusy(true)
     try {
       await checkUnchanged()
-      setWrapped(await wrapSecret(kv, path, chosen.version, Number(ttl)))
+      const result = await wrapSecret(kv, path, chosen.version, Number(ttl))
+
+      // If a write came between the check and the wrap, the token is never shown.
+      await checkUnchanged()
+      setWrapped(result)
     } catch (e) {
       setProblem(e)
     }

@@ -27,10 +27,10 @@ export function useResettable(person: Person, isSelf: boolean) {
   const mayDestroy = useRights(known.map((method) => [`identity/mfa/method/${method.type}/admin-destroy`, 'update']))
   const mayRevoke = useRights(revokeRights)
 
-  // Offer nothing until both rights are known, or an early reset would keep the password or the sessions.
-  if (maySetPasswords === undefined || mayRevoke === undefined) return { users: [], lockouts: false, factors: false, sessions: false }
+  // Offer nothing until these rights are known, or an early reset would silently skip steps.
+  if ([maySetPasswords, mayUnlock, mayRevoke].includes(undefined)) return { users: [], lockouts: false, factors: false, sessions: false }
 
-  return { users: maySetPasswords ? users : [], lockouts: !!mayUnlock, factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: mayRevoke }
+  return { users: maySetPasswords ? users : [], lockouts: !!mayUnlock, factors: !!person.entity && known.length > 0 && !!mayDestroy, sessions: !!mayRevoke }
 }
 
 interface Props {
@@ -44,11 +44,12 @@ interface Props {
 export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props) {
   const client = useQueryClient()
   const [wantsPassword, setWantsPassword] = useState(true)
-  const [factors, setFactors] = useState(false)
+  const [wantsFactors, setWantsFactors] = useState(false)
   const [wantsSessions, setWantsSessions] = useState(true)
 
   // The logins and rights can change while the dialog is open.
   const password = wantsPassword && may.users.length > 0
+  const factors = wantsFactors && may.factors
   const sessions = wantsSessions && may.sessions
 
   // A new password cancels that user's pending logins. Deleting factors cancels those of every auth method.
@@ -105,7 +106,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
           </Check>
         )}
         {may.factors && (
-          <Check checked={factors} onChange={setFactors}>
+          <Check checked={factors} onChange={setWantsFactors}>
             {isSelf ? 'Delete your second factors' : 'Delete their second factors'}
           </Check>
         )}
