@@ -1,6 +1,6 @@
 // Who may do what: policies, tokens, entities, and the keys that work for them.
 import { confirm } from './destroy.mjs'
-import { ada as login, api, both, check, enter, equal, eventually, keys, narrowWindow, nodes, retype, signIn, until, vault } from './lib.mjs'
+import { absent, ada as login, api, both, check, enter, equal, eventually, expect, keys, narrowWindow, nodes, retype, settled, until, vault } from './lib.mjs'
 
 const text = (page) => page.getByRole('textbox', { name: 'Text of the policy' })
 const denied = async (promise) => check(await promise.then(() => false, (e) => / 40[03] /.test(e.message)), 'it was not refused')
@@ -81,7 +81,7 @@ async function formOfRules(page) {
   await retype(text(page), '{"path": {}}')
   await page.getByText('This policy cannot be shown as a form').waitFor()
   await retype(text(page), '# who pays\npath "secret/data/payments/*" {\n  capabilities = ["read"]\n}\n')
-  await until('the form follows', async () => await rules.getByLabel('Path 1').inputValue() === 'secret/data/payments/*')
+  await expect(rules.getByLabel('Path 1'), 'the form follows the text').toHaveValue('secret/data/payments/*')
   await rules.getByRole('button', { name: 'Add a path' }).click()
   await rules.getByLabel('Path 2').fill('secret/metadata/payments/*')
   await rules.getByRole('group', { name: 'Rule 2' }).getByLabel('list').check()
@@ -145,7 +145,7 @@ export async function tokens() {
   await row.or(page.getByRole('button', { name: 'Show more' })).first().waitFor()
   await page.getByLabel('Filter by name or accessor').fill(accessor)
   await row.getByTitle(/^in (59 minutes|1 hour) /).waitFor()
-  check(/\btoken\s+app\s+default\s/.test(await row.innerText()), `the token in the list: ${await row.innerText()}`)
+  await expect(row, 'the token in the list').toHaveText(/\btoken\s+app\s+default\s/, { useInnerText: true })
   await both(page, 'tokens')
   await row.getByRole('button').click()
   await page.getByRole('button', { name: 'Revoke…' }).waitFor() // it is looked up at once
@@ -159,7 +159,7 @@ export async function tokens() {
   await both(page, 'lease')
   const lease_id = await lease.locator('code').first().innerText()
   await lease.getByText('belongs to a token').waitFor()
-  equal(await lease.getByRole('button', { name: 'Renew' }).count(), 0, 'offers to renew what the server does not renew here')
+  await absent(lease.getByRole('button', { name: 'Renew' }), 'offers to renew what the server does not renew here')
   await lease.getByRole('button', { name: 'Revoke' }).click()
   await confirm(page, 'Revoke')
   await lease.waitFor({ state: 'detached' })
@@ -287,7 +287,7 @@ export async function transit() {
   await datakey.form.getByLabel('Size').selectOption('512 bits')
   await datakey.run()
   equal(Buffer.from((await api('POST', 'transit/decrypt/orders', { ciphertext: await datakey.text(/^vault:v2:/) })).data.plaintext, 'base64').length, 64, 'bytes of the data key')
-  equal(await datakey.panel.getByText('Key, in base64').count(), 0, 'keys that were shown unasked')
+  await absent(datakey.panel.getByText('Key, in base64'), 'keys that were shown unasked')
   await datakey.form.getByText('Also show the key in plain text').click()
   await datakey.run()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click() // the first data key was not saved
@@ -306,7 +306,8 @@ export async function transit() {
   await verify.form.getByLabel('Text').fill(plain + '!')
   await verify.run()
   await verify.panel.getByText('The signature or HMAC is not valid for this input and key').waitFor()
-  equal(await (await tool('Encrypt')).form.getByLabel('Text').inputValue(), plain, 'what was typed into another tool')
+  await tool('Encrypt')
+  await expect(encrypt.form.getByLabel('Text'), 'what was typed into another tool').toHaveValue(plain)
 
   // A key that signs: its signatures, and its HMACs, are verified by the same tool.
   await api('POST', 'transit/keys/signer', { type: 'ecdsa-p256' })
@@ -356,6 +357,7 @@ export async function narrowAccess() {
   const { auth } = await api('POST', 'auth/token/create', { policies: ['looks-at-policies'], ttl: '1h' })
   const page = await enter(auth.client_token, '/policies')
   await page.getByRole('link', { name: 'default' }).waitFor()
+  await settled(page)
   await eventually(() => page.locator('nav[aria-label="Main"]').getByRole('link').allInnerTexts(), ['Start', 'Secrets', 'Policies'], 'what is offered')
 
   await page.locator('.account-name').last().click()
@@ -366,12 +368,12 @@ export async function narrowAccess() {
   await mine.getByRole('button', { name: 'Copy token' }).click()
   await until('the token is copied', async () => await page.evaluate(() => navigator.clipboard.readText()) === auth.client_token)
   await mine.getByRole('button', { name: 'Close' }).last().click()
-  equal(await page.getByRole('link', { name: 'Create policy' }).count(), 0, 'offers to create')
+  await absent(page.getByRole('link', { name: 'Create policy' }), 'offers to create')
   await page.getByRole('link', { name: 'default' }).click()
   await page.getByText('may read this policy but not change it').waitFor()
   await text(page).waitFor()
-  equal(await page.getByText('Ctrl+Space completes').count(), 0, 'says how to type where nobody may')
-  equal(await page.getByRole('button', { name: /^(Save|Delete)$/ }).count(), 0, 'offers to change')
+  await absent(page.getByText('Ctrl+Space completes'), 'says how to type where nobody may')
+  await absent(page.getByRole('button', { name: /^(Save|Delete)$/ }), 'offers to change')
   await both(page, 'policy-read-only')
 }
 
@@ -413,7 +415,7 @@ export async function accessMarkup() {
   await page.getByRole('link', { name: evil }).click()
   await page.getByRole('heading', { name: evil, level: 1 }).waitFor()
   await page.getByRole('tab', { name: 'Settings' }).click()
-  await eventually(() => page.getByLabel('Metadata').inputValue(), `${evil}=${evil}`, 'the metadata')
+  await expect(page.getByLabel('Metadata'), 'the metadata').toHaveValue(`${evil}=${evil}`)
   await page.getByRole('link', { name: 'Auth methods' }).click()
   await page.getByRole('cell', { name: evil }).waitFor()
   await page.getByRole('link', { name: 'token/' }).click()

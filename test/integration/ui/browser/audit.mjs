@@ -1,5 +1,5 @@
 // The audit log of the whole cluster.
-import { api, both, check, enter, equal, eventually, keys, nodes, until } from './lib.mjs'
+import { absent, api, both, enter, eventually, expect, keys, nodes, settled, until } from './lib.mjs'
 
 /** Reads on all nodes are merged and paged, and a sealed node is named above them. */
 export async function allNodes() {
@@ -13,7 +13,7 @@ export async function allNodes() {
   const warning = page.getByRole('status').filter({ hasText: 'These results are incomplete' })
   await page.getByRole('button', { name: 'Older records' }).click()
   await eventually(shown, paths.toReversed(), 'the records of all nodes')
-  equal(await warning.count(), 0, 'warnings')
+  await absent(warning, 'warnings')
 
   const sealed = nodes.findLastIndex((n) => n !== leader_address)
   await api('PUT', 'sys/seal', {}, keys.root, nodes[sealed])
@@ -21,7 +21,7 @@ export async function allNodes() {
     await page.reload()
     await warning.getByText(`vault-${sealed} was not searched: it is sealed`).waitFor()
     await eventually(shown, paths.filter((_, i) => i % 3 !== sealed).reverse(), 'the records of the other nodes')
-    check((await warning.boundingBox()).y < (await table.boundingBox()).y, 'the warning is below the records')
+    await until('the warning is above the records', async () => (await warning.boundingBox()).y < (await table.boundingBox()).y)
     await both(page, 'audit-incomplete')
   } finally {
     for (const key of keys.shares) if (!(await api('PUT', 'sys/unseal', { key }, '', nodes[sealed])).sealed) break
@@ -45,7 +45,8 @@ export async function namespaces() {
     const paths = page.getByRole('region', { name: 'Audit records' }).locator('tbody tr').getByRole('button')
     await eventually(async () => [...new Set(await paths.allInnerTexts())], [`${ns}secret/data/pay`], 'the paths')
     await page.getByText('Rotated files are not searched').first().waitFor()
-    equal(await page.getByRole('tab', { name: 'Devices' }).count(), ns ? 0 : 1, 'tabs for devices')
+    await settled(page)
+    await expect(page.getByRole('tab', { name: 'Devices' }), 'tabs for devices').toHaveCount(ns ? 0 : 1)
   }
   await page.getByLabel('Live').check()
   for (let i = 0; i < 150; i++) await api('GET', 'secret/data/pay')

@@ -1,6 +1,6 @@
 // Backups in a bucket: the form, the warning on the start page, and a node that is restored.
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, open, setting, settled, until } from './lib.mjs'
 import { field } from './records.mjs'
 
 export const auto = 'sys/storage/raft/snapshot-auto'
@@ -43,12 +43,12 @@ export async function setUp() {
   await field(page, 'Interval').fill('hourly')
   await save(page)
   await page.getByRole('alert').filter({ hasText: 'Enter a duration' }).waitFor()
-  equal(await field(page, 'Interval').getAttribute('aria-invalid'), 'true', 'the field with the error')
+  await expect(field(page, 'Interval'), 'the field with the error').toHaveAttribute('aria-invalid', 'true')
   await field(page, 'Interval').fill('2h')
   await save(page)
   await page.getByRole('alert').filter({ hasText: /not saved.*secret/i }).waitFor()
   await wideAndNarrow(page, 'bucket-refused')
-  await eventually(() => field(page, 'Secret access key').inputValue(), 'not-the-right-key', 'what was typed before the refusal')
+  await expect(field(page, 'Secret access key'), 'what was typed before the refusal').toHaveValue('not-the-right-key')
   await field(page, 'Secret access key').fill(good.SecretAccessKey)
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: 'Keep these outside the cluster' }).waitFor()
@@ -63,6 +63,7 @@ export async function setUp() {
   await page.getByRole('link', { name: 'Edit offsite' }).click()
   await field(page, 'Prefix').fill('moved')
   await both(page, 'bucket-edit')
+  await settled(page)
   const kept = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }, history.state, location.href]) + document.body.outerHTML)
   for (const key of [good.AccessKeyID, good.SecretAccessKey]) check(!kept.includes(key), 'the browser still has a key')
   await save(page)
@@ -80,7 +81,7 @@ export async function setUp() {
   await page.goto(`${nodes[0]}/ui/`)
   await page.getByText(/checks? passed/).click()
   await page.getByRole('list', { name: 'Passed checks' }).getByText('Can I lose every disk?').waitFor()
-  equal(await warning(page).count(), 0, 'warnings with a healthy backup')
+  await absent(warning(page), 'warnings with a healthy backup')
 
   await api('POST', `${auto}/config/second`, planFor(refusing, '<img src=x onerror=alert(1)>'))
   await until('the upload fails', async () => (await api('GET', `${auto}/status/second`)).data.consecutive_errors > 0)

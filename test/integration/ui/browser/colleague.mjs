@@ -1,8 +1,7 @@
 // A colleague's first and last day, all by clicking.
 import { compareColumns, fillGap } from './compare.mjs'
-import { settled, trackRequests } from './faults.mjs'
 import { giveAccess } from './grant.mjs'
-import { api, enter, equal, keys, nodes } from './lib.mjs'
+import { absent, api, enter, equal, keys, nodes, settled } from './lib.mjs'
 import { addColleague, openPerson, removeColleague, signInAndEnrol } from './people.mjs'
 import { editValue } from './values.mjs'
 
@@ -44,10 +43,9 @@ export async function joinsAndLeaves() {
 
   await hers.goto(`${nodes[0]}/ui/secrets/secret%2F/list/payroll/?namespace=${namespace}`)
   await hers.getByText('not allowed to list this folder').waitFor()
-  equal(await hers.getByText('bank').count(), 0, 'names from the other folder')
+  await absent(hers.getByText('bank'), 'names from the other folder')
   equal(await status(token, 'secret/data/payroll/bank'), 403, 'her read in the other folder')
 
-  trackRequests(hers)
   await openFromSecrets(hers, 'secret/', 'billing/')
   await compareColumns(hers, ['dev/', 'prod/'])
   await fillGap(hers, 'port', 'billing/prod/db')

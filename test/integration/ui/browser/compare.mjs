@@ -1,6 +1,5 @@
 // Comparing environments, and copying a value between them.
-import { settled, trackRequests } from './faults.mjs'
-import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, eventually, keys, lacksSecret, nodes, settled, signIn, tokenWith } from './lib.mjs'
 
 const table = (page) => page.getByRole('region', { name: 'Comparison' })
 const dialog = (page) => page.getByRole('alertdialog')
@@ -70,6 +69,7 @@ export const folders = withMount('kv-v2', async () => {
   const reads = () => page.evaluate(() => performance.getEntriesByType('resource').filter((entry) => entry.name.includes('/v1/envs/data/')).length)
   await button(page, 'Read and compare').waitFor()
   await both(page, 'compare-choose')
+  await settled(page)
   equal(await reads(), 0, 'reads after opening a link')
 
   await button(page, 'Read and compare').click()
@@ -81,6 +81,7 @@ export const folders = withMount('kv-v2', async () => {
   ], 'the table')
   await page.evaluate(() => dispatchEvent(new Event('visibilitychange')))
   await both(page, 'compare', { rules: true, colours: true })
+  await settled(page)
   equal(await reads(), 6, 'reads after the window regained focus')
 
   await fillGap(page, 'limits', 'shop/prod/db')
@@ -95,7 +96,7 @@ export const folders = withMount('kv-v2', async () => {
   await dialog(page).getByText('This replaces the current value.').waitFor()
   await page.getByLabel('Copy from').selectOption('envs/shop/dev/db (value A)')
   await both(page, 'compare-replace')
-  check(!(await page.content()).includes('hush'), 'a value is in the DOM')
+  await lacksSecret(page, 'hush', 'a value is in the DOM')
   await button(page, 'Replace value').click()
   await dialog(page).waitFor({ state: 'detached' })
 
@@ -122,7 +123,7 @@ export const guards = withMount('kv-v2', async () => {
   }, 'envs')
   const target = 'shop/staging/db'
 
-  const page = trackRequests(await enter(token, folder))
+  const page = await enter(token, folder)
   await compareColumns(page, ['dev/', 'staging/', 'prod/'])
   await eventually(() => rows(page), ['db a | Present | Missing Add… | No access', 'db b | Missing | Present | No access'], 'the table')
   await page.getByText('Could not list shop/prod/.').waitFor()
@@ -148,7 +149,7 @@ export const guards = withMount('kv-v2', async () => {
   await button(page, 'Compare again').click()
   await signIn(page, keys.root)
   await button(page, 'Read and compare').waitFor()
-  equal(await table(page).count(), 0, 'tables left from the previous session')
+  await absent(table(page), 'tables left from the previous session')
 })
 
 export const siblingSecrets = withMount('kv', async () => {

@@ -1,6 +1,6 @@
 // Users of a database, made, kept and given back on its pages.
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, narrowWindow, setting, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, expect, keys, narrowWindow, setting, settled } from './lib.mjs'
 
 const at = '/secrets/database%2F/'
 
@@ -18,11 +18,12 @@ export async function day() {
   await page.getByLabel('Allowed roles').fill('reader\nbilling')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByText('rejected the connection\'s username and password').waitFor()
-  await eventually(() => page.getByLabel('Username', { exact: true }).inputValue(), 'postgres', 'what was typed')
+  await expect(page.getByLabel('Username', { exact: true }), 'what was typed').toHaveValue('postgres')
   await fill(page, { Password: setting.database.password })
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('heading', { name: 'shop', level: 1 }).waitFor()
-  equal(await page.getByLabel('Password', { exact: true }).inputValue(), '', 'the password that is shown')
+  await settled(page)
+  await expect(page.getByLabel('Password', { exact: true }), 'the password that is shown').toHaveValue('')
   await page.getByRole('button', { name: 'Reconnect' }).click()
   await page.getByText('Reconnected.').waitFor()
   await both(page, 'database-connection')
@@ -59,7 +60,7 @@ export async function day() {
   await page.getByRole('button', { name: 'Rotate password…' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Rotate' }).click()
   await page.getByText('Rotated.', { exact: true }).waitFor()
-  await until('another password is shown', async () => (await page.getByRole('button', { name: 'Show the password' }).count()) === 1)
+  await expect(page.getByRole('button', { name: 'Show the password' }), 'the new password is masked').toHaveCount(1)
   const second = await hidden(page)
   check(first !== second && second === (await api('GET', 'database/static-creds/billing')).data.password, 'the password that is kept')
   await both(page, 'database-static')
@@ -86,9 +87,9 @@ export async function narrow() {
   await page.getByRole('button', { name: 'Get credentials' }).click()
   await page.getByRole('button', { name: 'Show the password' }).waitFor()
   await page.getByText('may read this role but not change it').waitFor()
-  equal(await page.getByRole('button', { name: /^(Delete|Rotate password…|Reconnect|Revoke)$/ }).count(), 0, 'offers what would be refused')
+  await absent(page.getByRole('button', { name: /^(Delete|Rotate password…|Reconnect|Revoke)$/ }), 'offers what would be refused')
   await page.getByText('CREATE ROLE').waitFor()
-  equal(await page.getByRole('button', { name: 'Save' }).count(), 0, 'offers to save')
+  await absent(page.getByRole('button', { name: 'Save' }), 'offers to save')
   await both(page, 'database-narrow')
   // If a policy denies the API's description, a form names the command instead.
   await api('POST', 'sys/policies/acl/no-description', { policy: 'path "sys/internal/specs/openapi" { capabilities = ["deny"] }' })
@@ -101,7 +102,7 @@ export async function narrow() {
   await form.getByText('may not create a connection unless a policy allows the name that you choose').waitFor()
   await form.getByLabel('Name', { exact: true }).fill('shop')
   await form.getByText('This requires “create” at database/config/shop').waitFor()
-  check(await form.getByRole('button', { name: 'Create' }).isDisabled(), 'offers to create')
+  await expect(form.getByRole('button', { name: 'Create' }), 'offers to create').toBeDisabled()
   await both(form, 'database-lacks')
 }
 

@@ -1,5 +1,5 @@
 // Nothing is deleted or replaced before the user has confirmed it.
-import { api, both, check, enter, equal, keys } from './lib.mjs'
+import { absent, api, both, check, enter, equal, expect, keys } from './lib.mjs'
 
 // The API takes these lookups as a POST. Pages send them in the background, at any time.
 const lookups = /\/(sys\/capabilities-self|sys\/leases\/lookup|auth\/token\/lookup-accessor|identity\/lookup\/\w+)$/
@@ -34,11 +34,12 @@ export async function generatedDeletes() {
       await request.selectOption(name)
       if (name.includes('{')) await page.getByRole('form', { name: 'Delete' }).getByRole('textbox').fill('one')
       await page.getByRole('button', { name: 'Delete', exact: true }).click()
-      check(await page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).isDisabled(), `${name} needs no typed word`)
+      await expect(page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }), `${name} needs no typed word`).toBeDisabled()
       await confirm(page, 'Cancel')
       await page.getByRole('button', { name: 'Delete', exact: true }).waitFor()
     }
-    equal([sent, await page.getByRole('alert').allInnerTexts()], [[], []], 'requests and errors after Cancel')
+    await absent(page.getByRole('alert'), 'errors after Cancel')
+    equal(sent, [], 'requests after Cancel')
     await api('DELETE', `sys/mounts/doomed-${type}`)
   }
 }

@@ -1,6 +1,6 @@
 // .env files keep their values, run nothing, and never become key names. ui/src/pages/secrets/dotenv.test.mjs has the property tests.
 import { execFileSync } from 'node:child_process'
-import { api, both, enter, equal, eventually, keys } from './lib.mjs'
+import { api, both, enter, equal, eventually, expect, keys } from './lib.mjs'
 import { save } from './secrets.mjs'
 
 const stored = async (name) => (await api('GET', `secret/data/${name}`)).data.data
@@ -55,7 +55,7 @@ export async function pastedAsKey() {
   await page.getByText('Key 1 contains “=” and has no value').waitFor()
   await paste('user: app\npassword: hunter2xyz')
   await page.getByText('Nothing was pasted').waitFor()
-  equal(await key.inputValue(), '', 'the key after a refused paste')
+  await expect(key, 'the key after a refused paste').toHaveValue('')
   await both(page, 'paste-refused')
   await paste('USER=app\nPASSWORD=hunter2xyz')
   await save(page)

@@ -1,6 +1,6 @@
 // Saving a form changes no field that the user did not touch.
 import { confirm, isWrite, watchWrites } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, setting } from './lib.mjs'
+import { api, both, check, enter, equal, keys, setting, settled } from './lib.mjs'
 import { each, field, openForm, submit, withRecords } from './records.mjs'
 
 async function stored(path) {
@@ -67,6 +67,7 @@ export async function unreadableSecret() {
   await page.getByRole('alertdialog', { name: 'Delete the stored token_reviewer_jwt?' }).waitFor()
   await both(page, 'unreadable-secret')
   await confirm(page, 'Cancel')
+  await settled(page)
   equal(sent, [], 'requests after Cancel')
   await field(page, 'Reviewer token').fill(setting.kubernetes.config.token_reviewer_jwt)
   await written(page, () => submit(field(page, 'Kubernetes host')))

@@ -1,5 +1,5 @@
 // The forms that are generated from the OpenAPI document, for routes without a page of their own.
-import { api, both, check, enter, keys } from './lib.mjs'
+import { api, both, check, enter, expect, keys } from './lib.mjs'
 
 /** A TOTP engine is enabled, a key is made and shown as a barcode, and a code is read. */
 export async function described() {
@@ -21,8 +21,9 @@ export async function described() {
   await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click()
   await page.getByLabel('Name', { exact: true }).fill('ada')
   await page.getByRole('button', { name: 'Read', exact: true }).click()
-  const code = await answer.locator('dt:text-is("Code") + dd code').innerText()
-  check(/^\d{6}$/.test(code), `a code of six digits, not ${code}`)
+  const shown = answer.locator('dt:text-is("Code") + dd code')
+  await expect(shown, 'a code of six digits').toHaveText(/^\d{6}$/)
+  const code = await shown.innerText()
   check((await api('POST', 'codes/code/ada', { code })).data.valid, 'a code that counts')
   await api('DELETE', 'sys/mounts/codes')
 }

@@ -1,7 +1,7 @@
 // People who sign in with a second factor, and to other applications.
 import { createServer } from 'node:http'
 import { code } from './authenticator.mjs'
-import { api, both, check, enter, equal, keys, nodes, open, takeComplaints } from './lib.mjs'
+import { absent, api, both, check, enter, equal, keys, nodes, open, takeComplaints } from './lib.mjs'
 
 const signedIn = (page) => page.locator('nav[aria-label="Main"]').waitFor({ state: 'attached' })
 
@@ -116,7 +116,7 @@ async function another(page, device, first, options) {
   await page.getByRole('button', { name: 'Delete <b>key</b>' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
   await page.getByRole('button', { name: 'Delete <b>key</b>' }).waitFor({ state: 'detached' })
-  equal(await page.getByRole('button', { name: /^Delete / }).count(), 0, 'buttons that delete the last passkey')
+  await absent(page.getByRole('button', { name: /^Delete / }), 'buttons that delete the last passkey')
   await device.send('WebAuthn.removeVirtualAuthenticator', { authenticatorId })
   await device.send('WebAuthn.setAutomaticPresenceSimulation', { authenticatorId: first, enabled: true })
 }

@@ -1,28 +1,5 @@
 // What no page may show.
-import { equal } from './lib.mjs'
-
-const requests = new WeakMap()
-
-/** Counts the page's requests, so that `settled` can wait for them. Call it before the page navigates. */
-export function trackRequests(page) {
-  const open = new Set()
-  requests.set(page, open)
-  page.on('request', (r) => open.add(r))
-  for (const event of ['requestfinished', 'requestfailed']) page.on(event, (r) => open.delete(r))
-  return page
-}
-
-/** Waits until the page has a heading, loads nothing, and sends no further request. */
-export async function settled(page) {
-  await page.locator('main h1, main .empty, main .note').first().waitFor()
-  const end = Date.now() + 30_000
-  for (let quiet = 0; quiet < 2;) {
-    if (Date.now() > end) throw new Error(`${page.url()} keeps loading: ${[...requests.get(page)].map((r) => r.url())}`)
-    const spins = await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() =>
-      setTimeout(() => resolve([...document.querySelectorAll('.spinner')].some((e) => e.checkVisibility())), 10))))
-    quiet = spins || requests.get(page).size > 0 ? 0 : quiet + 1
-  }
-}
+import { equal, settled } from './lib.mjs'
 
 const rawError = /permission denied|unsupported (path|operation)|no handler for route|errors? occurred|HTTP \d{3}|\bundefined\b|\[object |Invalid Date|Page not found/i
 

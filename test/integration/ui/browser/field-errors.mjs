@@ -1,6 +1,6 @@
 // Forms have one column, and show the server's error at the field that caused it.
 import { fill, look } from './forms.mjs'
-import { api, check, enter, equal, keys } from './lib.mjs'
+import { api, enter, eventually, expect, keys } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
 import { each, field, openForm, submit } from './records.mjs'
 
@@ -38,15 +38,16 @@ export const atFields = () => withCa('errors', async () => {
     await fill(page, values)
     await setFolds(false)
     await submit(field(page, labels[0]))
-    const error = await page.locator('main').getByRole('alert').innerText()
-    check(want.test(error), `the error is: ${error}`)
-    const got = await input.evaluate((e) => ({
+    const alert = page.locator('main').getByRole('alert')
+    await expect(alert, 'the error').toHaveText(want, { useInnerText: true })
+    const error = await alert.innerText()
+    const state = () => input.evaluate((e) => ({
       error: e.ariaDescribedByElements?.at(-1)?.textContent,
       name: e.closest('.field').querySelector('.api-name')?.textContent ?? '',
       focused: e === document.activeElement,
       columns: new Set([...e.form.querySelectorAll('.field')].filter((f) => f.checkVisibility()).map((f) => f.getBoundingClientRect().left)).size,
     }))
-    equal(got, { error, name, focused: true, columns: 1 }, 'the field')
+    await eventually(state, { error, name, focused: true, columns: 1 }, 'the field')
     if (name === 'token_ttl') await look(page, 'field-error')
   }).finally(() => api('DELETE', 'sys/auth/errors'))
 })

@@ -1,11 +1,11 @@
 // A new cluster, as its administrator first sees it.
-import { noRawError, trackRequests } from './faults.mjs'
+import { noRawError } from './faults.mjs'
 import { click } from './forms.mjs'
-import { api, both, check, enter, equal, eventually, keys, retype, setting } from './lib.mjs'
+import { api, both, check, enter, equal, expect, keys, retype, setting } from './lib.mjs'
 
 /** Every link of the start page and the menu opens without an error, and enabling an audit device takes no typing. */
 export async function links(note) {
-  const page = trackRequests(await enter(keys.root, '/'))
+  const page = await enter(keys.root, '/')
   await page.getByRole('heading', { name: 'Next steps' }).waitFor()
   await page.getByRole('link', { name: 'Manage audit devices' }).waitFor()
   await noRawError(page)
@@ -38,7 +38,7 @@ export async function databaseRole() {
   const page = await enter(keys.root, '/secrets/first-db%2F/show/roles')
   await page.getByLabel('Name', { exact: true }).fill('reader')
   await page.getByText('does not allow the role reader yet').waitFor()
-  await eventually(() => page.getByLabel('Connection', { exact: true }).inputValue(), 'shop', 'the connection')
+  await expect(page.getByLabel('Connection', { exact: true }), 'the connection').toHaveValue('shop')
   await both(page, 'database-role-not-allowed')
   await click(page, 'button', 'Create')
   await page.getByRole('heading', { name: 'reader', level: 1 }).waitFor()
@@ -75,7 +75,7 @@ export async function hints() {
   await click(page, 'link', 'Create secret')
   await click(page, 'button', 'Add a key')
   await page.keyboard.type('second')
-  await eventually(() => page.getByLabel('Key 2').inputValue(), 'second', 'the new key')
+  await expect(page.getByLabel('Key 2'), 'the new key').toHaveValue('second')
 
   const editor = await enter(keys.root, '/policies/create')
   await editor.getByLabel('Name', { exact: true }).fill('first')

@@ -1,5 +1,5 @@
 // What the steps for SSH, TOTP and the OIDC provider share.
-import { api, both, check, enter, equal, nodes, keys, tokenWith } from './lib.mjs'
+import { absent, api, both, enter, keys, lacksText, nodes, tokenWith } from './lib.mjs'
 import { field } from './records.mjs'
 
 export const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
@@ -37,10 +37,8 @@ export async function openFromStart(rules, mount, name) {
 
 /** Fails if the page shows an error, or mentions missing rights. */
 export async function checkNoComplaint(page) {
-  await page.locator('main .spinner').first().waitFor({ state: 'hidden' })
-  const text = await page.locator('main').innerText()
-  check(!/denied|your token|no access|administrator/i.test(text), `the page mentions rights: ${text}`)
-  equal(await page.getByRole('alert').allInnerTexts(), [], 'errors')
+  await lacksText(page.locator('main'), /denied|your token|no access|administrator/i, 'the page mentions rights')
+  await absent(page.getByRole('alert'), 'errors')
 }
 
 /** Calls `use` with a new mount, and removes it. */

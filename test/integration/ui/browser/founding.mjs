@@ -1,5 +1,5 @@
 // How clusters begin otherwise: with shares that only their owners can read, and with a seal that needs nobody.
-import { api, both, check, equal, eventually, open, setting, signIn, until } from './lib.mjs'
+import { absent, api, both, check, equal, eventually, expect, open, setting, signIn, until } from './lib.mjs'
 
 /** Takes what is shown, item by item, as a reader copies it. */
 export async function keepAll(page) {
@@ -38,7 +38,7 @@ export async function encrypted() {
   await page.getByRole('button', { name: 'Create keys' }).click()
   await page.getByRole('alert').filter({ hasText: 'PGP key 2' }).waitFor()
   await both(page, 'set-up-pgp')
-  await eventually(() => page.getByLabel('Public key of owner 3').inputValue(), setting.owners.keys[2].trimEnd(), 'what was typed before it was refused')
+  await expect(page.getByLabel('Public key of owner 3'), 'what was typed before it was refused').toHaveValue(setting.owners.keys[2].trimEnd())
   await page.getByLabel('Public key of owner 2').fill(setting.owners.keys[1])
   await page.getByRole('button', { name: 'Create keys' }).click()
   await page.getByText('The shares are encrypted').waitFor()
@@ -137,7 +137,7 @@ export async function inPlace() {
   await page.getByRole('heading', { name: 'This node has Vault’s data' }).waitFor()
   await eventually(() => page.getByRole('group', { name: 'Run on one node' }).innerText(), 'vault operator import -in-place', 'the command')
   await page.getByText('The command asks for 3 of the 5 unseal keys').waitFor()
-  equal(await page.locator('form').count(), 0, 'forms on the page')
+  await absent(page.locator('form'), 'forms on the page')
   await both(page, 'vault-data')
   await api('POST', 'sys/storage/import-in-place', { keys: shares }, '', url)
   await page.getByRole('heading', { name: 'Sign in' }).waitFor()

@@ -1,6 +1,5 @@
 // Giving access to a folder or secret, and listing in the policy editor.
-import { settled, trackRequests } from './faults.mjs'
-import { api, both, button, check, enter, equal, keys, retype, shots, tokenWith } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, expect, keys, retype, shots, tokenWith } from './lib.mjs'
 
 const dialogOf = (page) => page.getByRole('dialog', { name: /^Access to / })
 const rule = (path, ...capabilities) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`
@@ -75,19 +74,17 @@ export const folder = withGrace(async (grace) => {
     equal(await isAllowed(grace, method, `granted/${path}`), false, `${method} ${path}`)
   }
 
-  const hers = trackRequests(await enter(grace, '/secrets'))
+  const hers = await enter(grace, '/secrets')
   for (const name of [/^granted\//, /^billing\//, /^db/]) await hers.getByRole('main').getByRole('link', { name }).first().click()
   await hers.getByText('password', { exact: true }).waitFor()
   await hers.getByRole('tab', { name: 'Access' }).click()
   await hers.getByText('To see who else has access').waitFor()
-  await settled(hers)
-  equal(await button(hers, 'Give access').count(), 0, 'her buttons')
+  await absent(button(hers, 'Give access'), 'her buttons')
 
   await button(hers, 'More about this secret').click()
   await hers.getByRole('menuitem', { name: 'Copy or move' }).click()
   await hers.getByLabel('New path').fill('billing/copy')
-  await settled(hers)
-  equal(await button(hers, 'Move or rename').count(), 0, 'offers to move')
+  await absent(button(hers, 'Move or rename'), 'offers to move')
   await button(hers.getByRole('dialog'), 'Copy').click()
   await hers.getByText('copied to billing/copy').waitFor()
   await hers.close()
@@ -186,7 +183,7 @@ export async function fewRights() {
     await choose(page, 'finance (group)', 'Viewer')
     await page.getByText('You need read and update on identity/group/id/').waitFor()
     await page.getByText('Not checked: some groups').waitFor()
-    check(await button(dialogOf(page), 'Give access').isDisabled(), 'the button leads to a 403')
+    await expect(button(dialogOf(page), 'Give access'), 'the button leads to a 403').toBeDisabled()
 
     // She has never signed in, so she has no entity.
     await choose(page, 'grace (userpass)', 'Viewer')

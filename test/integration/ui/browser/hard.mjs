@@ -1,5 +1,5 @@
 // The days that are not so fine.
-import { api, both, check, enter, equal, eventually, keys, nodes, open, signIn, until, vault } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, open, settled, signIn, until, vault } from './lib.mjs'
 import { save } from './secrets.mjs'
 import { unseal } from './start.mjs'
 
@@ -21,7 +21,7 @@ export async function twoEditors() {
   const dialog = pages[1].getByRole('dialog', { name: 'Someone saved before you' })
   await dialog.getByText('Show values').click()
   await both(pages[1], 'conflict')
-  check(await dialog.getByRole('button', { name: '1 left to choose' }).isDisabled(), 'it decides for the reader')
+  await expect(dialog.getByRole('button', { name: '1 left to choose' }), 'it decides for the reader').toBeDisabled()
   equal((await api('GET', 'secret/data/race')).data.data, { mine: '0', theirs: '1', both: '1' }, 'before the decision')
   await dialog.getByLabel('both: keep yours').check()
   await dialog.getByRole('button', { name: 'Save merged secret' }).click()
@@ -39,7 +39,7 @@ export async function expiry() {
   await save(page)
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
   await both(page, 'sign-in-again')
-  check(!await page.getByLabel('Value 1').isVisible(), 'the page can be read while nobody is signed in')
+  await expect(page.getByLabel('Value 1'), 'the page can be read while nobody is signed in').toBeHidden()
   await signIn(page, keys.root)
   await page.getByRole('heading', { name: 'while-away', level: 1 }).waitFor() // the save that was refused went through
   equal((await api('GET', 'secret/data/kept/while-away')).data.data, { typed: 'by hand' }, 'what was typed')
@@ -52,22 +52,24 @@ export async function narrow() {
   const { auth } = await api('POST', 'auth/token/create', { policies: ['reader'], ttl: '1h' })
   const page = await enter(auth.client_token)
   await page.getByRole('link', { name: 'secret/' }).waitFor()
-  equal(await page.getByRole('link', { name: 'Enable engine' }).count(), 0, 'offers to enable')
+  await absent(page.getByRole('link', { name: 'Enable engine' }), 'offers to enable')
   await page.getByRole('link', { name: 'secret/' }).click()
   await page.getByRole('link', { name: 'app/ Read, list' }).waitFor()
   await both(page, 'no-list')
   await page.getByLabel('Path of the secret').fill('app/')
   await page.getByRole('button', { name: 'Open' }).click()
   await page.getByRole('link', { name: 'db' }).waitFor()
-  equal(await page.getByRole('link', { name: 'Create secret' }).count(), 0, 'offers to create')
+  await absent(page.getByRole('link', { name: 'Create secret' }), 'offers to create')
   await page.getByRole('link', { name: 'db' }).click()
   await page.getByRole('button', { name: 'Show password' }).click()
-  equal(await page.getByRole('link', { name: 'New version' }).count(), 0, 'offers to write')
+  await absent(page.getByRole('link', { name: 'New version' }), 'offers to write')
   await page.getByRole('button', { name: 'More about this secret' }).click()
+  await settled(page)
   await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Share once…'], 'the menu')
   await page.keyboard.press('Escape')
   await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('button', { name: 'Version 1', exact: true }).click()
+  await settled(page)
   await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Show'], 'the menu of a version')
 }
 
@@ -232,7 +234,7 @@ export async function sealed() {
   await api('PUT', 'sys/seal', {}, keys.root, standby)
   await unseal(page)
   await page.getByLabel('Path').waitFor()
-  await eventually(() => page.getByLabel('Path').inputValue(), 'typed-before', 'what was typed')
+  await expect(page.getByLabel('Path'), 'what was typed').toHaveValue('typed-before')
 }
 
 export async function small() {

@@ -1,5 +1,5 @@
 // The Health tab of the cluster page.
-import { api, both, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
 
 const titles = ['Request rate', 'Latency', 'Errors', 'Leases', 'Replication lag']
 const history = async () => (await api('GET', 'sys/metrics/history')).data
@@ -51,12 +51,13 @@ export async function traffic() {
 
   const page = await enter(keys.root, '/cluster', { node: await standby(), height: 1100 })
   await chart(page, 'Errors').waitFor()
-  const denied = Number((await legend(page, 'Errors', 'Denied (403)'))[2].replaceAll(',', ''))
-  check(denied >= 45 && denied === sum((await history()).denied), `${denied} denied requests`)
-  check(parseInt((await legend(page, 'Errors', 'Other 4xx'))[2], 10) >= 6, 'the missing secrets are not counted')
-  check(parseFloat((await legend(page, 'Request rate', 'Total'))[1]) >= 4, 'the peak of the request rate is too low')
-  check(parseFloat((await legend(page, 'Latency', 'p99'))[1]) > 0, 'there is no latency')
-  check(parseInt(await figure(page, 'Leases'), 10) >= 12, 'the leases are missing')
+  const denied = sum((await history()).denied)
+  check(denied >= 45, `${denied} denied requests`)
+  await eventually(async () => Number((await legend(page, 'Errors', 'Denied (403)'))[2]?.replaceAll(',', '')), denied, 'denied requests in the legend')
+  await until('the missing secrets are counted', async () => parseInt((await legend(page, 'Errors', 'Other 4xx'))[2], 10) >= 6)
+  await until('the request rate has a peak', async () => parseFloat((await legend(page, 'Request rate', 'Total'))[1]) >= 4)
+  await until('there is a latency', async () => parseFloat((await legend(page, 'Latency', 'p99'))[1]) > 0)
+  await until('the leases are shown', async () => parseInt(await figure(page, 'Leases'), 10) >= 12)
   await eventually(async () => (await page.getByRole('list', { name: 'Node states' }).locator('.badge').allInnerTexts()).sort(), ['active', 'standby', 'standby'], 'node states')
   await page.getByRole('button', { name: '5 min', exact: true }).click()
   await page.waitForURL(/period=5m/)
@@ -68,8 +69,8 @@ export async function traffic() {
   await page.getByRole('button', { name: 'Tables' }).click()
   const table = page.getByRole('region', { name: 'Errors: all values' })
   await table.waitFor()
-  const cells = await table.locator('tbody td:nth-child(3)').allInnerTexts()
-  check(sum(cells.map(Number)) >= 45, `denied requests in the table: ${cells}`)
+  const cells = table.locator('tbody td:nth-child(3)')
+  await until('the table has the denied requests', async () => sum((await cells.allInnerTexts()).map(Number)) >= 45)
   await both(page, 'health-tables')
   for (const token of tokens) await api('POST', 'auth/token/revoke', { token })
   await api('DELETE', 'sys/mounts/health-kv')
@@ -84,7 +85,7 @@ export async function sealedNode() {
     const report = await nextReport()
     const page = await enter(keys.root, '/cluster?tab=health&period=5m', { height: 1100 })
     await page.getByText(`${report.nodes.find((n) => n.state === 'sealed').node_id} is sealed and serves no requests.`).waitFor()
-    check(parseInt(await figure(page, 'Server errors'), 10) >= 5, 'the refused requests are missing')
+    await until('the refused requests are shown', async () => parseInt(await figure(page, 'Server errors'), 10) >= 5)
     await until('they are drawn', async () => (await painted(page, 'Errors', '--chart-red')).length > 0)
     await both(page, 'health-sealed')
   } finally {
@@ -120,8 +121,10 @@ export async function fullHour() {
   await page.getByRole('tab', { name: 'Health' }).click()
   await page.getByText('Shaded periods are incomplete: they lack data from vault-2.').waitFor()
   for (const title of titles) await chart(page, title).locator('canvas').waitFor()
-  equal([await figure(page, 'Server errors'), await figure(page, 'Leases')], ['42 in 1 hour', '1,918'], 'figures')
-  equal((await legend(page, 'Request rate', 'vault-2'))[0], '—', 'the current rate of the sealed node')
+  await eventually(() => figure(page, 'Server errors'), '42 in 1 hour', 'server errors')
+  await eventually(() => figure(page, 'Leases'), '1,918', 'leases')
+  await eventually(async () => (await legend(page, 'Request rate', 'vault-2'))[0], '—', 'the current rate of the sealed node')
+  await until('the request rate is drawn', async () => (await painted(page, 'Request rate', '--chart-teal')).length > 0)
   const total = await painted(page, 'Request rate', '--chart-teal')
   equal([[0.2, 0.25], [0.33, 0.37], [0.6, 0.65]].map(([from, to]) => total.some((x) => x > from && x < to)), [true, false, true], 'a line before, in and after the gap')
   const shaded = await painted(page, 'Request rate', '--chart-partial')
@@ -154,10 +157,10 @@ export async function fullHour() {
 export async function permissions() {
   const viewer = await enter(await tokenWith({ 'sys/metrics/history': ['read'] }, 'health-viewer'), '/cluster')
   await viewer.getByRole('heading', { name: 'Request rate' }).waitFor()
-  equal(await viewer.getByRole('alert').count(), 0, 'errors on the page')
+  await absent(viewer.getByRole('alert'), 'errors on the page')
   const scraper = await enter(await tokenWith({ 'sys/metrics': ['read'] }, 'health-scraper'), '/cluster?tab=metrics')
   await scraper.getByText('your policy needs read on sys/metrics/history').waitFor()
-  equal(await scraper.getByRole('tab', { name: 'Health' }).count(), 0, 'Health tabs')
+  await absent(scraper.getByRole('tab', { name: 'Health' }), 'Health tabs')
   const loaded = await scraper.evaluate(() => performance.getEntriesByType('resource').map((e) => e.name))
   equal(loaded.filter((name) => name.includes('/Health-')), [], 'files of the charts')
   for (const name of ['health-viewer', 'health-scraper']) await api('DELETE', `sys/policies/acl/${name}`)

@@ -1,5 +1,5 @@
 // What the operator reports, by its own client: which resources in Kubernetes use which secrets.
-import { api, both, check, enter, equal, keys, nodes, setting, until } from './lib.mjs'
+import { absent, api, both, check, enter, expect, keys, nodes, setting, until } from './lib.mjs'
 
 const html = '<img src=x onerror=alert(1)>'
 
@@ -38,15 +38,15 @@ export async function consumers(note) {
   await page.getByText('The first 500 of 606').waitFor()
   await page.getByRole('searchbox').fill('SHOP/m')
   await page.getByLabel('State').selectOption('NotFound')
-  await until('what is missing is left', async () => await rows.count() === 1)
-  check(/missing\s+VaultSecret[^]*secret\/data\/app\/none[^]*NotFound[^]*never/.test(await rows.first().innerText()), `the row: ${await rows.first().innerText()}`)
+  await expect(rows, 'what is missing is left').toHaveCount(1)
+  await expect(rows, 'the row').toHaveText(/missing\s+VaultSecret.*secret\/data\/app\/none.*NotFound.*never/s, { useInnerText: true })
   await page.getByLabel('State').selectOption('')
   await page.getByRole('searchbox').fill('img src')
   await page.getByText(html).waitFor()
   await page.getByRole('searchbox').fill('foreign')
   await page.getByText('No matches').waitFor()
   await page.getByRole('searchbox').fill('app/web')
-  await until('two are left', async () => await rows.count() === 2)
+  await expect(rows, 'two are left').toHaveCount(2)
   await page.getByText('2 resources.').waitFor()
   await page.getByText('A resource is therefore listed only after the operator has obtained that token').waitFor()
   await both(page, 'kubernetes')
@@ -55,7 +55,7 @@ export async function consumers(note) {
   await page.getByRole('heading', { name: 'web', level: 1 }).waitFor()
   await page.getByRole('tab', { name: 'Kubernetes' }).click()
   const readers = page.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr')
-  await until('who reads it', async () => await readers.count() === 3) // one of them as all below the folder
+  await expect(readers, 'who reads it').toHaveCount(3) // one of them as all below the folder
   await page.getByText('1 resource has an older version than the current one (2).').waitFor()
   await both(page, 'secret-kubernetes')
   await narrow()
@@ -63,7 +63,7 @@ export async function consumers(note) {
     const small = await enter(keys.root, '/kubernetes', { width: 360, height: 720, node: nodes[1] })
     for (const [name, search, left] of [['small-kubernetes', 'app/web', 2], ['small-kubernetes-markup', 'img src', 1]]) { // axe takes seconds for 500 rows
       await small.getByRole('searchbox').fill(search)
-      await until(`${left} are left`, async () => await small.locator('tbody tr').count() === left)
+      await expect(small.locator('tbody tr'), `${left} are left`).toHaveCount(left)
       await both(small, name)
     }
     await small.close()
@@ -76,10 +76,10 @@ async function narrow() {
   const app = await enter(await token('reports-app'), '/secrets/secret%2F/show/app/web')
   await app.getByRole('tab', { name: 'Use it' }).waitFor()
   await app.getByRole('tab', { name: 'Data' }).waitFor()
-  equal(await app.getByRole('tab', { name: 'Kubernetes' }).count(), 0, 'it shows other readers')
-  equal(await app.getByRole('link', { name: 'Kubernetes' }).count(), 0, 'it offers the page')
+  await absent(app.getByRole('tab', { name: 'Kubernetes' }), 'it shows other readers')
+  await absent(app.getByRole('link', { name: 'Kubernetes' }), 'it offers the page')
   const keeper = await enter(await token('keeper'), '/secrets/secret%2F/show/app/web')
   await keeper.getByRole('tab', { name: 'Kubernetes' }).click()
-  await until('who reads it', async () => await keeper.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr').count() === 3)
-  equal(await keeper.getByRole('link', { name: 'Kubernetes' }).count(), 0, 'it offers the page')
+  await expect(keeper.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr'), 'who reads it').toHaveCount(3)
+  await absent(keeper.getByRole('link', { name: 'Kubernetes' }), 'it offers the page')
 }

@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { isDeepStrictEqual, promisify } from 'node:util'
 
 const require = createRequire(new URL('../../../../ui/package.json', import.meta.url))
-const { chromium } = require('playwright-core')
+const playwright = require('playwright/test')
+const { chromium } = playwright
 const axeSource = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 
 export const nodes = [0, 1, 2].map((i) => process.env['NODE_' + i])
@@ -27,6 +28,10 @@ const forgotten = commandLine.match(/--disable-features=(\S*)/)[1].split(',').fi
 check(forgotten.length === 0, `Playwright switches off ${forgotten} too: add it to switchedOff in lib.mjs`)
 /** What the cluster was given; the first step fills it in. */
 export const keys = { shares: [], root: '' }
+
+const timeout = 30_000
+/** Playwright's assertions, which retry. Use them for all that a page shows, and `check` and `equal` for the rest. */
+export const expect = playwright.expect.configure({ timeout })
 
 export function check(ok, what) { if (!ok) throw new Error(what) }
 export function equal(got, want, what) { check(isDeepStrictEqual(got, want), `${what}: got ${JSON.stringify(got)}, want ${JSON.stringify(want)}`) }
@@ -82,7 +87,8 @@ let strangers // where a page is opened as nobody; a second one at the same time
 
 /** A page of its own, signed in as nobody. */
 export async function open(url, { clock = false, ignoreHTTPSErrors = false } = {}) {
-  const common = await (strangers ??= last())
+  strangers ??= last()
+  const common = await strangers
   const apart = clock || ignoreHTTPSErrors || opened(common).length > 0
   return watched(apart ? await browser.newContext({ ignoreHTTPSErrors, reducedMotion: 'reduce', colorScheme: 'light' }) : common, url, clock, async (p) => {
     await p.setViewportSize({ width: 1280, height: 820 })
@@ -108,7 +114,7 @@ export async function holding(home, url, use) {
 }
 
 async function watched(context, url, clock = false, prepare = async () => {}) {
-  context.setDefaultTimeout(30_000)
+  context.setDefaultTimeout(timeout)
   await context.grantPermissions(['clipboard-read', 'clipboard-write'], { origin: new URL(url).origin })
   const page = await context.newPage()
   await prepare(page)
@@ -117,6 +123,7 @@ async function watched(context, url, clock = false, prepare = async () => {}) {
   page.on('pageerror', (e) => complaints.push(`error: ${e.message}`))
   page.on('request', (r) => { if (!r.url().startsWith(origin + '/') && !r.url().startsWith('blob:')) complaints.push(`asked another origin: ${r.url().slice(0, 200)}`) })
   page.on('response', writeDown)
+  trackRequests(page)
   if (clock) await page.clock.install()
   await page.goto(url)
   return page
@@ -137,7 +144,8 @@ let shared // by all pages that enter gives: they find in its cache what others 
  * milliseconds its clock is ahead of the server's. A page with a clock shares nothing: Playwright moves the clocks of all pages of a context.
  */
 export async function enter(token, path = '/secrets', { node = nodes[0], width = 1280, height = 820, ahead = undefined } = {}) {
-  const context = await (ahead === undefined ? (shared ??= last()) : browser.newContext({ reducedMotion: 'reduce', colorScheme: 'light' }))
+  if (ahead === undefined) shared ??= last()
+  const context = await (ahead === undefined ? shared : browser.newContext({ reducedMotion: 'reduce', colorScheme: 'light' }))
   const page = await watched(context, node + '/ui' + path, false, async (p) => {
     if (ahead !== undefined) await p.clock.install({ time: Date.now() + ahead })
     await p.setViewportSize({ width, height })
@@ -273,29 +281,76 @@ export async function both(page, name, { fullPage = false, rules = undefined, co
   equal(sideways, [], `tables of ${name} that must be scrolled sideways`)
 }
 
-/** Waits until `try_` is true. */
-export async function until(what, try_, ms = 30_000) {
-  for (const end = Date.now() + ms; ;) {
-    if (await try_()) return
-    if (Date.now() > end) throw new Error(`never: ${what}`)
-    await new Promise((r) => setTimeout(r, 50))
+const intervals = [50]
+
+/** Waits until `condition` is true. */
+export const until = (what, condition, ms = timeout) => expect.poll(condition, { message: `never: ${what}`, timeout: ms, intervals }).toBeTruthy()
+
+/** Waits until `read` returns `want`. A page renders after the click or response that changes it, so a single read can come too early. */
+export const eventually = (read, want, what) => expect.poll(read, { message: what, intervals }).toStrictEqual(want)
+
+/** Each page's requests in flight. */
+const inFlight = new WeakMap()
+
+function trackRequests(page) {
+  const requests = new Set()
+  inFlight.set(page, requests)
+
+  let isLeaving = false
+  page.on('request', (request) => {
+    requests.add(request)
+    isLeaving ||= request.isNavigationRequest()
+  })
+  for (const event of ['requestfinished', 'requestfailed']) page.on(event, (request) => requests.delete(request))
+
+  // Chromium may never report the end of the previous document's requests.
+  page.on('framenavigated', () => {
+    if (isLeaving) requests.clear()
+    isLeaving = false
+  })
+}
+
+const hasSpinnerAfterFrame = (page) => page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() =>
+  setTimeout(() => resolve([...document.querySelectorAll('.spinner')].some((e) => e.checkVisibility())), 10))))
+
+/** Waits until the page has loaded: it has a heading, and neither a spinner nor a request in flight for two frames in a row. */
+export async function settled(page) {
+  await page.locator('main h1, main .empty, main .note').filter({ visible: true }).first().waitFor()
+
+  const requests = inFlight.get(page)
+  const end = Date.now() + timeout
+  for (let quiet = 0; quiet < 2;) {
+    check(Date.now() < end, `${page.url()} keeps loading: ${[...requests].map((r) => r.url())}`)
+    const spins = await hasSpinnerAfterFrame(page)
+    quiet = spins || requests.size > 0 ? 0 : quiet + 1
   }
 }
 
-/** Waits until `read` returns `want`. A page renders after the click or response that changes it, so a single read can come too early. */
-export async function eventually(read, want, what) {
-  let got
-  await until(what, async () => isDeepStrictEqual(got = await read(), want)).catch((e) => {
-    throw new Error(`${e.message}: got ${JSON.stringify(got)}, want ${JSON.stringify(want)}`)
-  })
+/** Fails if the loaded page has an element that matches. While it loads, everything is absent. */
+export async function absent(locator, what) {
+  await settled(locator.page())
+  await expect(locator, what).toHaveCount(0)
+}
+
+/** Fails if an element of the loaded page shows `text`, a string or a regular expression. */
+export async function lacksText(locator, text, what) {
+  await settled(locator.page())
+  await expect(locator, what).not.toContainText(text, { useInnerText: true })
+}
+
+/** Fails if the loaded page has a secret anywhere in its HTML. This does not retry: a secret that disappears later has leaked too. */
+export async function lacksSecret(page, secret, what) {
+  await settled(page)
+  const html = await page.content()
+  check(!html.includes(secret), what)
 }
 
 /** Opens a page in a window of 360 pixels, once it has all that it shows, and has a look at it. */
 export async function narrowWindow(name, path) {
   const page = await enter(keys.root, path, { width: 360, height: 720 })
   await page.getByRole('heading', { level: 1 }).waitFor()
-  const loaded = async () => (await page.locator('.spinner').count()) === 0 && (await page.locator('main .card').count()) > 0
-  await until(`${path} has loaded`, loaded).catch(async (e) => { throw new Error(`${e.message}; it shows ${(await page.locator('main').innerText()).slice(0, 500)}`) })
+  await expect(page.locator('main .card'), `the cards of ${path}`).not.toHaveCount(0)
+  await absent(page.locator('.spinner'), `the spinners of ${path}`)
   await both(page, 'small-' + name)
   await page.close()
 }

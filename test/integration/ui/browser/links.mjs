@@ -2,14 +2,14 @@
 import { execFile } from 'node:child_process'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { api, both, check, enter, equal, keys, nodes, open, signIn } from './lib.mjs'
+import { api, both, check, enter, expect, keys, nodes, open, signIn } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 const secret = '/secrets/secret%2F/show/teams/payments/stripe'
 
-async function shownValue(page) {
+async function showsValue(page, value, what) {
   await page.getByRole('button', { name: 'Show key', exact: true }).click()
-  return page.locator('.pairs .value').innerText()
+  await expect(page.locator('.pairs .value'), what).toHaveText(value)
 }
 
 async function run(command) {
@@ -24,12 +24,12 @@ export const shared = inWorld(async () => {
   await page.getByRole('menuitem', { name: 'team-a' }).click()
   await page.waitForURL(/namespace=team-a/)
   for (const name of ['secret/', 'teams/', 'payments/', 'stripe']) await page.getByRole('link', { name, exact: true }).click()
-  equal(await shownValue(page), 'of-team-a', 'the value')
+  await showsValue(page, 'of-team-a', 'the value')
   await page.getByRole('tab', { name: 'Use it' }).click()
   const snippet = (name) => page.getByRole('group', { name, exact: true }).innerText()
   for (const name of ['Command line', 'HTTP API']) check((await run(await snippet(name))).includes('of-team-a'), `the snippet "${name}" reads another secret`)
   await page.getByLabel('Kubernetes namespace').fill('shop')
-  check((await snippet('VaultSecret manifest')).includes("\n    namespace: 'team-a'\n"), 'the manifest lacks the namespace')
+  await expect(page.getByRole('group', { name: 'VaultSecret manifest', exact: true }), 'the manifest').toHaveText(/\n {4}namespace: 'team-a'\n/, { useInnerText: true })
   await both(page, 'use-in-a-namespace')
 
   // Another browser signs in at the same URL.
@@ -37,23 +37,23 @@ export const shared = inWorld(async () => {
   await signIn(other, keys.root)
   await other.getByRole('tab', { name: 'Use it', selected: true }).waitFor()
   await other.getByRole('tab', { name: 'Data', exact: true }).click()
-  equal(await shownValue(other), 'of-team-a', 'the value behind a shared link')
+  await showsValue(other, 'of-team-a', 'the value behind a shared link')
 
   await other.getByRole('button', { name: 'More about this secret' }).click()
   await other.getByRole('menuitem', { name: 'Share once…' }).click()
   await other.getByRole('button', { name: 'Create link' }).click()
   const recipient = await open(await other.getByRole('group', { name: 'Link' }).innerText())
   await recipient.getByRole('button', { name: 'Open secret' }).click()
-  equal(await shownValue(recipient), 'of-team-a', 'the value behind a one-time link')
+  await showsValue(recipient, 'of-team-a', 'the value behind a one-time link')
 
-  equal(await shownValue(await enter(keys.root, '/vault/secrets/secret/kv/teams%2Fpayments%2Fstripe/details?namespace=team-a')), 'of-team-a', 'the value behind a link to Vault')
+  await showsValue(await enter(keys.root, '/vault/secrets/secret/kv/teams%2Fpayments%2Fstripe/details?namespace=team-a'), 'of-team-a', 'the value behind a link to Vault')
   await page.goto(`${nodes[0]}/ui${secret}`)
-  equal(await shownValue(page), 'sk_first', 'the value behind a link without a namespace')
+  await showsValue(page, 'sk_first', 'the value behind a link without a namespace')
 
   // Earlier releases kept the namespace in the tab's storage. A reload after the upgrade stays there.
   await page.evaluate(() => { sessionStorage.setItem('strongroom.namespace', 'team-a'); sessionStorage.removeItem('strongroom.home') })
   await page.reload()
-  equal(await shownValue(page), 'of-team-a', 'the value after an upgrade')
+  await showsValue(page, 'of-team-a', 'the value after an upgrade')
   await page.goto(`${nodes[0]}/ui/`)
 
   // A link to a namespace that the token cannot enter never shows the secret of the same name in its own.

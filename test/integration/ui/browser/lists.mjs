@@ -1,6 +1,6 @@
 // A folder shows each secret's version, date and author, and acts on several at once.
 import { confirm } from './destroy.mjs'
-import { api, both, enter, equal, eventually, keys } from './lib.mjs'
+import { absent, api, both, enter, equal, expect, keys } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 const folder = '/secrets/secret%2F/list/teams/payments/'
@@ -39,7 +39,7 @@ export const selection = inWorld(async () => {
   await click(page, 'Move or rename')
   for (const itself of ['./teams/payments', 'teams/x/../payments', '.']) { // each secret would count as its own copy, and be deleted
     await page.getByLabel('New folder').fill(itself)
-    await eventually(() => page.getByRole('button', { name: 'Move', exact: true }).isDisabled(), true, `the move to ${itself} is refused`)
+    await expect(page.getByRole('button', { name: 'Move', exact: true }), `the move to ${itself} is refused`).toBeDisabled()
   }
   await page.getByLabel('New folder').fill('archive')
   await click(page, 'Move')
@@ -63,5 +63,5 @@ export const selection = inWorld(async () => {
   const hers = await enter(ada, folder)
   await select(hers, 'stripe')
   await hers.getByRole('button', { name: 'Copy or move…' }).waitFor()
-  equal(await hers.getByRole('button', { name: /^Delete/ }).count(), 0, 'buttons that her policy does not allow')
+  await absent(hers.getByRole('button', { name: /^Delete/ }), 'buttons that her policy does not allow')
 })

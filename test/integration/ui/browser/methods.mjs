@@ -1,5 +1,5 @@
 // How one logs in: auth methods, their roles and users, and that nothing is offered which the server has not.
-import { api, both, check, enter, equal, keys, nodes, open as openPage, setting, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, nodes, open as openPage, setting, settled, until } from './lib.mjs'
 
 /** Enables methods, configures Kubernetes, makes roles and users; a user logs in. */
 export async function methods() {
@@ -36,7 +36,7 @@ export async function methods() {
   await page.getByLabel('Token TTL').fill('30m')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await until('the role is changed', async () => (await api('GET', 'auth/kubernetes/role/shop')).data.token_ttl === 1800)
-  await until('the page knows it', () => page.getByRole('button', { name: 'Save', exact: true }).isDisabled()) // else it asks before it is left
+  await expect(page.getByRole('button', { name: 'Save', exact: true })).toBeDisabled() // else it asks before it is left
   await page.getByRole('link', { name: 'kubernetes/' }).click()
   await page.getByRole('tab', { name: 'Test a sign-in' }).click()
   await page.getByLabel('Service account token').fill('not-a-token')
@@ -49,7 +49,7 @@ export async function methods() {
   await page.getByRole('link', { name: 'Create user' }).click()
   await page.getByLabel('Name', { exact: true }).fill('ada')
   await page.getByLabel('Password', { exact: true }).fill('correct horse')
-  equal(await page.getByLabel('Password', { exact: true }).getAttribute('type'), 'password', 'the field of the password')
+  await expect(page.getByLabel('Password', { exact: true }), 'the field of the password').toHaveAttribute('type', 'password')
   await page.getByLabel('Token policies').fill('app')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
   await page.getByRole('heading', { name: 'ada', level: 1 }).waitFor()
@@ -135,17 +135,17 @@ export async function offered() {
   const options = (select) => select.locator('option').evaluateAll((all) => all.map((o) => o.value))
   const out = await openPage(nodes[0] + '/ui/')
   await out.getByLabel('Method').waitFor()
+  await settled(out)
   const direct = (await options(out.getByLabel('Method'))).filter((v) => !['token', 'other'].includes(v) && !v.includes('@'))
   equal(direct.filter((kind) => !auth.includes(kind)), [], 'ways to sign in that nothing answers')
   check(direct.length > 3 || (await options(out.getByLabel('Method'))).includes('other'), 'no way to sign in is offered')
   const page = await enter(keys.root, '/auth')
   await page.getByRole('button', { name: 'Enable method' }).click()
-  const types = async (select) => { await select.locator('option').first().waitFor({ state: 'attached' }); return options(select) }
-  equal(await types(page.getByRole('dialog').getByLabel('Type')), auth, 'methods to enable')
+  await eventually(() => options(page.getByRole('dialog').getByLabel('Type')), auth, 'methods to enable')
   await page.keyboard.press('Escape')
   await page.getByRole('link', { name: 'Secrets', exact: true }).click()
   await page.getByRole('link', { name: 'Enable engine' }).click()
-  equal(await types(page.getByLabel('Type', { exact: true })), secret.filter((t) => t !== 'cubbyhole'), 'engines to enable') // which is there always, once
+  await eventually(() => options(page.getByLabel('Type', { exact: true })), secret.filter((t) => t !== 'cubbyhole'), 'engines to enable') // which is there always, once
 
   // Who may not see the catalog may still say what to enable.
   await api('POST', 'sys/policies/acl/mounts-only', { policy: 'path "sys/mounts/*" { capabilities = ["create", "update", "sudo"] }\npath "sys/auth/*" { capabilities = ["create", "update", "sudo"] }\npath "sys/auth" { capabilities = ["read"] }' })

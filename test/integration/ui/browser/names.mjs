@@ -1,12 +1,13 @@
 // One name for a person, one format for times, and durations in words.
 import { noRawValue } from './faults.mjs'
-import { api, both, button, enter, equal, eventually, keys, shots } from './lib.mjs'
+import { api, both, button, enter, equal, eventually, expect, keys, settled, shots } from './lib.mjs'
 
 const post = (path, body = {}) => api('POST', `wording/${path}`, body)
 const stored = async (path) => (await api('GET', `wording/${path}`)).data
 const go = (page, path) => page.evaluate((to) => history.pushState(history.state, '', to), `/ui${path}`)
 
 async function inspect(page, name) {
+  await settled(page)
   await noRawValue(page)
   if (!shots) return
 
@@ -42,7 +43,7 @@ export const onePerson = inNamespace(async () => {
 
   const page = await enter(ada.client_token, '/account?namespace=wording')
   await page.getByText('Signed in as Ada Lovelace').waitFor()
-  equal(await page.locator('.user-name').innerText(), 'Ada Lovelace', 'the name in the header')
+  await expect(page.locator('.user-name'), 'the name in the header').toHaveText('Ada Lovelace', { useInnerText: true })
   await go(page, '/secrets/kv%2F/list/?namespace=wording')
   await page.getByText('bob (userpass)').waitFor() // she may not read his entity
   await inspect(page, 'names-folder')
@@ -71,7 +72,7 @@ export const durationsAndTimes = inNamespace(async () => {
   await inspect(page, 'names-metadata')
 
   await button(page, 'Edit').click()
-  equal(await page.getByLabel('Delete versions after').inputValue(), '90d', 'the duration in its input')
+  await expect(page.getByLabel('Delete versions after'), 'the duration in its input').toHaveValue('90d')
   await page.getByLabel('Versions to keep').fill('3')
   const sent = page.waitForRequest((r) => r.method() !== 'GET' && r.url().endsWith('/kv/metadata/db'))
   await button(page, 'Save').click()

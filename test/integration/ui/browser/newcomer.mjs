@@ -6,7 +6,7 @@ import { get } from 'node:http'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { click, fill, look, snippet } from './forms.mjs'
-import { api, check, enter, equal, eventually, keys, open, setting, signIn, tokenWith, until } from './lib.mjs'
+import { absent, api, check, enter, equal, eventually, expect, keys, open, setting, settled, signIn, tokenWith, until } from './lib.mjs'
 import { inWorld, password } from './world.mjs'
 
 const node = process.env.NEW_NODE
@@ -45,7 +45,8 @@ async function replaceRoot(page, root) {
   await signIn(page, root)
   await page.getByRole('link', { name: /^Access review/ }).waitFor()
   await look(page, 'newcomer-start')
-  equal(await page.evaluate(() => document.documentElement.scrollHeight - innerHeight), 0, 'pixels of the start page below the screen')
+  await settled(page)
+  await eventually(() => page.evaluate(() => document.documentElement.scrollHeight - innerHeight), 0, 'pixels of the start page below the screen')
   await page.getByRole('link', { name: /^Create an administrator/ }).click()
   await submitAdmin(page, 'mira', password, 'a typo')
   await alert(page, 'differ')
@@ -56,7 +57,7 @@ async function replaceRoot(page, root) {
   await click(page, 'button', 'Revoke the root token…')
   await click(page, 'button', 'Revoke')
   await page.getByRole('link', { name: /^Enable a secrets engine/ }).waitFor()
-  equal(await page.getByRole('link', { name: /administrator/ }).count(), 0, 'finished steps')
+  await absent(page.getByRole('link', { name: /administrator/ }), 'finished steps')
   equal(await Promise.all([root, child].map((token) => succeeds(api('GET', 'auth/token/lookup-self', undefined, token, node)))), [false, true], 'the root token and its child')
 }
 
@@ -166,7 +167,8 @@ export const noWiderAccess = inWorld(async () => {
   await post('identity/group', { name: 'others', policies: ['planned'] })
   const page = await enter(keys.root, tab('stripe'))
   const role = page.getByLabel('Role', { exact: true })
-  equal(await role.inputValue(), 'new', 'the proposed role, while only a broad one exists')
+  await settled(page)
+  await expect(role, 'the proposed role, while only a broad one exists').toHaveValue('new')
   await role.selectOption({ label: 'old' })
   const refusal = page.getByText('does not admit this service account')
   for (const [namespace, state] of [['shop', 'visible'], ['team-a', 'detached']]) {
@@ -199,7 +201,7 @@ export const noWiderAccess = inWorld(async () => {
   const limited = await enter(await tokenWith({ 'apps/secret/data/*': ['read'] }), tab('*'))
   await fill(limited, { 'Kubernetes namespace': 'shop' })
   await limited.getByText('would read this path as a pattern').waitFor()
-  equal(await limited.getByRole('group', { name: 'Policy', exact: true }).count(), 0, 'policies with a wildcard')
+  await absent(limited.getByRole('group', { name: 'Policy', exact: true }), 'policies with a wildcard')
 }, ['apps'])
 
 /** A secret below secret/apps/NAMESPACE/ needs one manifest, but only while the role apps lets that namespace read it. */

@@ -2,7 +2,7 @@
 import { createPublicKey, verify } from 'node:crypto'
 import { confirm } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withNamespace } from './forms.mjs'
-import { api, check, enter, equal, eventually, keys, nodes } from './lib.mjs'
+import { api, check, enter, equal, eventually, expect, keys, lacksSecret, nodes } from './lib.mjs'
 
 const callback = `${nodes[0]}/ui/unwrap` // pages may not contact another origin
 
@@ -54,7 +54,7 @@ async function readSettings(page) {
   await page.getByLabel('Provider', { exact: true }).selectOption('company')
   await fact(page, 'Issuer URL').getByText('/company').waitFor()
   const { client_secret } = (await api('GET', 'identity/oidc/client/grafana')).data
-  check(!(await page.content()).includes(client_secret), 'the secret is not masked')
+  await lacksSecret(page, client_secret, 'the secret is not masked')
   await look(page, 'oidc-client')
   await click(page, 'button', 'Show the client secret')
   const [id, secret, issuer, discovery, scope] = await Promise.all(['Client ID', 'Client secret', 'Issuer URL', 'Discovery URL', 'Scopes'].map((label) => fact(page, label).innerText()))
@@ -131,7 +131,7 @@ export async function fewRights() {
     const reader = await openFromStart({ [path]: ['read'] }, 'identity/', 'team-app')
     await fact(reader, 'Issuer URL').getByText('/v1/identity/oidc/provider/default').waitFor()
     await fact(reader, 'Redirect URIs').waitFor()
-    check(!(await reader.content()).includes(before.client_secret), 'the secret is not masked')
+    await lacksSecret(reader, before.client_secret, 'the secret is not masked')
     await reader.close()
 
     const owner = await openFromStart({ [path]: ['read', 'update'] }, 'identity/', 'team-app')
@@ -155,6 +155,6 @@ export const inNamespace = () => withNamespace('oidc-team', async () => {
   await click(page, 'button', 'Create')
   await fact(page, 'Client secret').getByText('must use PKCE').waitFor()
   await eventually(async () => new URL(await fact(page, 'Issuer URL').innerText()).pathname, '/v1/oidc-team/identity/oidc/provider/default', 'the issuer')
-  equal(page.url(), `${nodes[0]}/ui/oidc/client/edit/cli?namespace=oidc-team`, 'the URL of the page')
-  equal(await fact(page, 'Client ID').innerText(), (await api('GET', 'oidc-team/identity/oidc/client/cli')).data.client_id, 'the client ID')
+  await expect(page).toHaveURL(`${nodes[0]}/ui/oidc/client/edit/cli?namespace=oidc-team`)
+  await expect(fact(page, 'Client ID')).toHaveText((await api('GET', 'oidc-team/identity/oidc/client/cli')).data.client_id, { useInnerText: true })
 })

@@ -1,7 +1,7 @@
 // What operators do: the audit log, the cluster, its seal and snapshots.
 import { readFileSync } from 'node:fs'
 import { decrypt } from './founding.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, open, setting, settled, until, vault } from './lib.mjs'
 
 /** The audit log shows who asked for what, never a value, and finds the hash of one. */
 export async function audit() {
@@ -19,16 +19,16 @@ export async function audit() {
   await until('only errors are left', async () => await rows.count() > 0 && await rows.filter({ hasText: 'success' }).count() === 0)
   await page.getByText('Errors only').click()
   await page.getByLabel('Operation').selectOption('create')
-  await until('only what was written is left', async () => await rows.count() === 1)
+  await expect(rows, 'only what was written is left').toHaveCount(1)
   await rows.getByRole('button').click()
   const dialog = page.getByRole('dialog')
   await dialog.getByRole('heading', { name: 'Request', exact: true }).waitFor()
-  check(/"password": "hmac-sha256:/.test(await dialog.innerText()), 'the value is not a hash')
-  check(!(await page.content()).includes(value), 'the page holds the value')
+  await expect(dialog, 'the value is a hash').toContainText('"password": "hmac-sha256:', { useInnerText: true })
+  await lacksSecret(page, value, 'the page holds the value')
   await both(page, 'audit-record')
   await dialog.getByRole('button', { name: 'Show request and response' }).click()
   await page.getByLabel('Operation').selectOption('')
-  await until('request and answer are there', async () => await rows.count() === 2)
+  await expect(rows, 'request and answer are there').toHaveCount(2)
 
   await page.getByRole('tab', { name: 'Hash of a value' }).click()
   await page.getByLabel('Value', { exact: true }).fill(value)
@@ -56,9 +56,9 @@ export async function cluster() {
   const standby = nodes.findLast((n) => n !== leader)
   const page = await enter(keys.root, '/cluster?tab=nodes', { node: leader })
   const rows = page.getByRole('region', { name: 'Nodes' }).locator('tbody tr')
-  await until('all members are there', async () => await rows.count() === 3)
-  await until('one of them leads', async () => await rows.filter({ hasText: 'leader' }).count() === 1)
-  await until('the others are healthy standbys', async () => await rows.filter({ hasText: 'standby', hasNotText: 'unhealthy' }).count() === 2)
+  await expect(rows, 'all members are there').toHaveCount(3)
+  await expect(rows.filter({ hasText: 'leader' }), 'one of them leads').toHaveCount(1)
+  await expect(rows.filter({ hasText: 'standby', hasNotText: 'unhealthy' }), 'the others are healthy standbys').toHaveCount(2)
   await both(page, 'cluster')
   await api('PUT', 'sys/seal', {}, keys.root, standby)
   await rows.filter({ hasText: 'sealed' }).waitFor({ timeout: 30_000 })
@@ -321,7 +321,7 @@ export async function licences(note) {
   }
   const shown = await enter(keys.root, '/cluster')
   await shown.getByRole('tab', { name: 'Version' }).click()
-  equal(await shown.locator('dt:text-is("Strongroom") + dd').innerText(), (await api('GET', 'sys/seal-status')).strongroom_version, 'the version')
+  await expect(shown.locator('dt:text-is("Strongroom") + dd'), 'the version').toHaveText((await api('GET', 'sys/seal-status')).strongroom_version, { useInnerText: true })
   for (const [title, name] of [['Components of this UI', 'react-aria-components'], ['Components of the server', 'go.etcd.io/bbolt']]) {
     await shown.locator('section').filter({ hasText: title }).locator('summary').click()
     if (title.includes('server') && !server[name]) continue
@@ -340,12 +340,12 @@ export async function removal() {
   await row.getByRole('button', { name: /^Remove / }).click()
   const ask = page.getByRole('alertdialog')
   const name = /Remove (.*)\?/.exec(await ask.getByRole('heading').innerText())[1]
-  check(await ask.getByRole('button', { name: 'Remove' }).isDisabled(), 'it is removed without its name')
+  await expect(ask.getByRole('button', { name: 'Remove' }), 'it is removed without its name').toBeDisabled()
   await ask.getByLabel(`Type ${name} to confirm`).fill(name)
   await both(page, 'remove-node')
   await ask.getByRole('button', { name: 'Remove' }).click()
   await until('it is no member', async () => (await api('GET', 'sys/storage/raft/configuration', undefined, keys.root, leader)).data.config.servers.every((s) => s.node_id !== name))
-  await until('its row is gone', async () => await page.getByRole('region', { name: 'Nodes' }).locator('tbody tr').count() === nodes.length - 1)
+  await expect(page.getByRole('region', { name: 'Nodes' }).locator('tbody tr'), 'its row is gone').toHaveCount(nodes.length - 1)
   const own = await open(gone + '/ui/')
   await own.getByRole('heading', { name: 'This node was removed' }).waitFor({ timeout: 30_000 })
   await both(own, 'removed')
@@ -355,7 +355,7 @@ export async function smallOperate() {
   for (const [name, path, tabs] of [['audit', '/audit', ['Devices', 'Headers', 'Hash of a value']], ['cluster', '/cluster', ['Nodes', 'Snapshots', 'Seal', 'Metrics', 'CORS', 'Version']], ['quotas', '/quotas', ['Lease limits', 'Settings']]]) {
     const page = await enter(keys.root, path, { width: 360, height: 720 })
     await page.getByRole('tabpanel').waitFor()
-    await page.getByRole('status', { name: 'Loading' }).waitFor({ state: 'detached' })
+    await settled(page)
     await both(page, `small-${name}`)
     for (const tab of tabs) {
       await page.getByRole('tab', { name: tab }).click()

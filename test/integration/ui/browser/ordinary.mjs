@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { confirm } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill } from './forms.mjs'
-import { api, enter, equal, eventually, tokenWith } from './lib.mjs'
+import { api, enter, equal, expect, settled, tokenWith } from './lib.mjs'
 import { block, openssl, read } from './pki-lib.mjs'
 import { save } from './secrets.mjs'
 import { download, principals } from './ssh.mjs'
@@ -82,7 +82,8 @@ export const everyRight = inWorld(async () => {
     await page.getByRole('link', { name: entry, exact: true }).waitFor()
     await click(page, 'link', 'Start')
   }
-  await eventually(() => page.locator('.usable a').count(), rights.length, 'entries on her start page')
+  await settled(page)
+  await expect(page.locator('.usable a'), 'entries on her start page').toHaveCount(rights.length)
 })
 
 /** Rights that only write lead to their forms too. */

@@ -1,7 +1,6 @@
 // People: adding, resetting and removing a colleague.
 import { code } from './authenticator.mjs'
-import { settled, trackRequests } from './faults.mjs'
-import { api, both, button, check, enter, equal, eventually, keys, nodes, open, shots } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, eventually, expect, keys, nodes, open, settled, shots } from './lib.mjs'
 
 const alert = (page, hasText) => page.getByRole('alert').filter({ hasText }).waitFor()
 const rows = async (page, name) => (await page.getByRole('region', { name }).locator('tbody tr').allInnerTexts()).map((row) => row.replace(/\s+/g, ' ').trim())
@@ -38,7 +37,7 @@ export async function addColleague(page, name, { groups = [] } = {}) {
 
 /** Signs in at userpass/ in a new window, and enrols an authenticator app. Returns the page and its token. */
 export async function signInAndEnrol(name, password, { namespace = '' } = {}) {
-  const page = trackRequests(await open(`${nodes[0]}/ui/secrets${namespace && `?namespace=${namespace}`}`))
+  const page = await open(`${nodes[0]}/ui/secrets${namespace && `?namespace=${namespace}`}`)
   await page.getByLabel('Method').selectOption({ label: 'Username and password' })
   await page.getByLabel('Username', { exact: true }).fill(name)
   await page.getByLabel('Password', { exact: true }).fill(password)
@@ -111,12 +110,11 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
   check((await get('auth/token/lookup-self', first.token)).ttl <= 12 * 3600, 'her session lasts over 12 hours')
   await openPerson(first.page, 'grace')
   await first.page.getByText('this session').waitFor()
-  await settled(first.page)
-  equal(await button(first.page, 'Remove…').count(), 0, 'buttons to remove herself')
+  await absent(button(first.page, 'Remove…'), 'buttons to remove herself')
   await look(first.page, 'person')
   await button(first.page, 'Reset…').click()
   await first.page.getByLabel('Revoke your other sessions').waitFor()
-  equal(await first.page.getByLabel('Generate a new password').count(), 0, 'offers to replace her own password')
+  await absent(first.page.getByLabel('Generate a new password'), 'offers to replace her own password')
   await first.page.close()
 
   // She forgets her password, and is locked out.
@@ -198,7 +196,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   const deletion = new Promise((resolve) => page.route('**/users/alan', (route) => (route.request().method() === 'DELETE' ? resolve(route) : route.fallback())))
   await confirmRemoval(page, 'alan (userpass)')
   const held = await deletion
-  check(await button(page, 'Cancel').isDisabled(), 'Cancel can hide a removal that continues')
+  await expect(button(page, 'Cancel'), 'Cancel can hide a removal that continues').toBeDisabled()
   const late = (await post('auth/userpass/login/alan', { password: 'first' }, '')).auth.client_token
   await held.continue()
   await alert(page, 'Their logins changed meanwhile')
@@ -226,18 +224,16 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
 
   await post('sys/policies/acl/viewer', { policy: 'path "identity/entity/*" { capabilities = ["read", "list"] }' })
   const viewer = await enter((await post('auth/token/create', { policies: ['viewer'] })).auth.client_token, `/identity?namespace=${namespace}`)
-  trackRequests(viewer)
   await openPerson(viewer, 'barbara (userpass)')
   for (const text of ['Unknown: the rules could not be read', 'This list is incomplete', 'may not list sessions']) await viewer.getByText(text).waitFor()
-  await settled(viewer)
-  equal(await viewer.locator('main').getByRole('button').allInnerTexts(), [], 'the buttons of a viewer')
+  await absent(viewer.locator('main').getByRole('button'), 'the buttons of a viewer')
 })
 
 /** Rights that are cached from another person's page must not enable "Reset…" before the right to set this password is known. */
 export const lateRights = inNamespace('late-rights', async ({ namespace, post }) => {
   await post('sys/auth/userpass', { type: 'userpass' })
   for (const name of ['ann', 'bob']) await post(`auth/userpass/users/${name}`, { password: 'old' })
-  const page = trackRequests(await enter(keys.root, `/identity?namespace=${namespace}`))
+  const page = await enter(keys.root, `/identity?namespace=${namespace}`)
   await openPerson(page, 'ann (userpass)')
   await settled(page)
 
@@ -245,10 +241,11 @@ export const lateRights = inNamespace('late-rights', async ({ namespace, post })
     return route.request().postData().includes('bob/password') ? resolve(route) : route.fallback()
   }))
   await openPerson(page, 'bob (userpass)')
-  equal(await button(page, 'Reset…').count(), 0, 'offers of a reset without the password')
-  await (await held).continue()
+  const rights = await held // the page has rendered the person, and cannot finish loading
+  await expect(button(page, 'Reset…'), 'offers of a reset without the password').toHaveCount(0)
+  await rights.continue()
   await button(page, 'Reset…').click()
-  check(await page.getByLabel('Generate a new password').isChecked(), 'the reset would keep the old password')
+  await expect(page.getByLabel('Generate a new password'), 'the reset would keep the old password').toBeChecked()
 
   await button(page, 'Reset').click()
   await takePassword(page)

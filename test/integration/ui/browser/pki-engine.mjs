@@ -1,7 +1,7 @@
 // An administrator runs a CA from its pages. The API and openssl check the results.
 import { confirm, watchWrites } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, until } from './lib.mjs'
-import { block, download, fact, factIs, newCsr, openssl, openTab, press, read, readFile, withCa, withNamespace } from './pki-lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksText, nodes, settled, until } from './lib.mjs'
+import { block, download, fact, factIs, newCsr, openssl, openTab, press, read, readFile, timeOf, withCa, withNamespace } from './pki-lib.mjs'
 import { field, submit } from './records.mjs'
 
 const uuid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/
@@ -19,7 +19,7 @@ export const issuerNames = () => withCa('names', async (root) => {
   await confirm(page, 'Make default')
   await page.getByText('is now the default issuer').waitFor()
   equal((await read('names/config/issuers')).default, id, 'the default')
-  check(!uuid.test(await page.locator('main').innerText()), 'the overview shows a UUID')
+  await lacksText(page.locator('main'), uuid, 'the overview shows a UUID')
   await both(page, 'pki-overview')
 
   await page.getByRole('link', { name: 'Acme, Inc. CA' }).click()
@@ -38,7 +38,7 @@ export const issuerNames = () => withCa('names', async (root) => {
   await page.getByRole('link', { name: 'names/' }).click()
   await page.getByRole('link', { name: 'Create root' }).click()
   await field(page, 'Common name').fill('Root')
-  await eventually(() => field(page, 'Issuer name').inputValue(), 'root-2', 'the name that is proposed if "root" is taken')
+  await expect(field(page, 'Issuer name'), 'the name that is proposed if "root" is taken').toHaveValue('root-2')
   await page.getByLabel('Key type').selectOption('EC')
   await press(page, 'Create')
   await heading(page, 'root-2')
@@ -78,7 +78,7 @@ export const signing = () => withCa('signing', async (root) => {
   const files = { 'root.pem': root.certificate, 'app.pem': await download(page, 'Download certificate') }
   openssl('verify -CAfile root.pem -verify_hostname app.example.com app.pem', files)
   equal(openssl('x509 -in app.pem -noout -pubkey'), openssl('pkey -in app.example.com.key -pubout'), 'the public key')
-  equal(await page.getByText('Private key', { exact: true }).count(), 0, 'private keys')
+  await absent(page.getByText('Private key', { exact: true }), 'private keys')
   await both(page, 'pki-signed')
 
   await page.getByRole('link', { name: 'signing/' }).click()
@@ -128,8 +128,8 @@ export const revocation = () => withCa('crl', async (root) => {
   await confirm(page, 'Rotate')
   await until('the CRL has a higher number', async () => Number(await fact(page, 'CRL number')) > number)
   const details = openssl('crl -in crl.pem -noout -crlnumber -nextupdate', { 'crl.pem': await download(page, 'Download CRL') })
-  equal(Number(await fact(page, 'CRL number')), Number(/crlNumber=(.*)/.exec(details)[1]), 'the number')
-  equal(Date.parse(await page.locator('dt:text-is("Valid until") + dd time').getAttribute('datetime')), Date.parse(/nextUpdate=(.*)/.exec(details)[1]), 'the expiry')
+  await eventually(async () => Number(await fact(page, 'CRL number')), Number(/crlNumber=(.*)/.exec(details)[1]), 'the number')
+  await eventually(() => timeOf(page, 'Valid until'), Date.parse(/nextUpdate=(.*)/.exec(details)[1]), 'the expiry')
   const verify = async (file) => openssl(`verify -crl_check -CRLfile crl.pem -CAfile root.pem ${file}`)
   await verify('good.pem')
   check((await verify('bad.pem').catch((e) => e.stderr)).includes('certificate revoked'), 'openssl accepts the revoked certificate')
@@ -151,12 +151,13 @@ export const tidy = () => withCa('tidy', async (root) => {
   await field(page, 'Keep certificates for').fill('1s')
   await press(page, 'Tidy…')
   await confirm(page, 'Cancel')
+  await settled(page)
   equal(sent, [], 'requests after Cancel')
   await until('the certificate has expired', () => Date.now() / 1000 > expired.expiration + 2)
   await press(page, 'Tidy…')
   await confirm(page, 'Tidy')
   await factIs(page, 'State', 'finished')
-  equal(await fact(page, 'Certificates deleted'), '1', 'deleted certificates')
+  await eventually(() => fact(page, 'Certificates deleted'), '1', 'deleted certificates')
   equal((await read('tidy/certs?list=true')).keys, [root.serial_number, valid.serial_number].sort(), 'the remaining certificates')
 
   const before = await read('tidy/config/auto-tidy')
@@ -177,13 +178,14 @@ export const acme = () => withNamespace('pki-acme', (ns) => withCa('ca', async (
   await both(page, 'pki-acme-off')
   await press(page, 'Enable ACME…')
   await confirm(page, 'Enable')
-  equal(await block(page, 'Directory URL'), `${nodes[0]}/v1/pki-acme/ca/acme/directory`, 'the directory URL')
+  await eventually(() => block(page, 'Directory URL'), `${nodes[0]}/v1/pki-acme/ca/acme/directory`, 'the directory URL')
   const directory = await (await fetch(await block(page, 'Directory URL'))).json()
   check(directory.meta.externalAccountRequired, 'the directory does not require EAB')
   check((await fetch(directory.newNonce, { method: 'HEAD' })).headers.get('replay-nonce'), 'the response has no nonce')
   equal((await read(`${ns}sys/mounts/ca/tune`)).allowed_response_headers, ['X-Kept', 'Replay-Nonce', 'Link', 'Location'], 'the headers')
 
   await page.getByRole('combobox', { name: 'Directory', exact: true }).selectOption('Role web')
+  await expect.poll(() => block(page, 'Directory URL'), 'the directory URL of the role').toContain('/roles/web/')
   check((await fetch(await block(page, 'Directory URL'))).ok, 'the directory of the role does not respond')
   await press(page, 'Create EAB key')
   const id = (await fact(page, 'Key ID')).trim()
@@ -262,7 +264,7 @@ export const forms = () => withCa('forms', async () => {
   for (const [name, path, ...routes] of formPages) {
     const page = await enter(keys.root, `/secrets/${path}`, { width: 360, height: 1100 })
     await page.getByText(/\d+ more settings?/).first().waitFor()
-    await until(`${path} has loaded`, async () => (await page.locator('.spinner').count()) === 0)
+    await absent(page.locator('.spinner'), `the spinners of ${path}`)
     const text = await page.locator('main').textContent()
     equal(routes.flatMap(helpTexts).filter((help) => text.includes(help)), [], `help texts of the API in the form ${name}`)
     await both(page, `small-pki-form-${name}`)

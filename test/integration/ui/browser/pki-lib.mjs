@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { api, until } from './lib.mjs'
+import { api, eventually } from './lib.mjs'
 
 const directory = mkdtempSync(join(process.env.HOME, 'openssl-'))
 
@@ -44,7 +44,10 @@ export const read = async (path) => (await api('GET', path)).data
 /** The visible value of a fact. */
 export const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`).filter({ visible: true }).innerText().then((t) => t.replaceAll('\n', ' '))
 
-export const factIs = (page, name, want) => until(`${name} is ${want}`, async () => (await fact(page, name)) === want)
+export const factIs = (page, name, want) => eventually(() => fact(page, name), want, name)
+
+/** The time that a fact shows, in milliseconds. */
+export const timeOf = async (page, name) => Date.parse(await page.locator(`dt:text-is("${name}") + dd time`).getAttribute('datetime'))
 
 export const press = (scope, name) => scope.getByRole('button', { name, exact: true }).click()
 

@@ -1,6 +1,6 @@
 // A token with a single right uses it on the PKI and transit pages, without an error or a note about other rights.
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, tokenWith } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksText, nodes, settled, tokenWith, until } from './lib.mjs'
 import { block, fact, newCsr, openssl, openTab, press, read, withCa, withNamespace } from './pki-lib.mjs'
 import { field, submit } from './records.mjs'
 
@@ -8,9 +8,8 @@ const text = 'größer ✓'
 const base64 = Buffer.from(text).toString('base64')
 
 async function assertNoComplaint(page) {
-  const shown = await page.locator('main').innerText()
-  check(!/denied|no access|may not|is not allowed to|requires “|Ask an administrator/i.test(shown), `the page complains: ${shown}`)
-  equal(await page.getByRole('alert').count(), 0, 'alerts')
+  await lacksText(page.locator('main'), /denied|no access|may not|is not allowed to|requires “|Ask an administrator/i, 'the page complains')
+  await absent(page.getByRole('alert'), 'alerts')
 }
 
 /** How each right is used on its page. `ns` prefixes API paths. */
@@ -63,7 +62,7 @@ function uses(ns, root) {
     },
     'few-transit/hmac/k1': async (page) => {
       await run(page, { Text: text }, 'HMAC')
-      equal(await result(page), (await transit('hmac/k1', { input: base64 })).hmac, 'the HMAC')
+      await eventually(() => result(page), (await transit('hmac/k1', { input: base64 })).hmac, 'the HMAC')
     },
   }
 }
@@ -72,12 +71,13 @@ function uses(ns, root) {
 async function checkSurroundings(page, ns, mount, name) {
   const isPki = mount === 'few-pki'
   await (isPki ? openTab(page, 'Use it') : page.getByText('From a terminal').click())
-  const command = await page.getByRole('group').filter({ hasText: 'vault write' }).last().innerText()
-  check(command.includes(`vault write ${ns && `-namespace=${ns.slice(0, -1)} `}${mount}/`), `the command: ${command}`)
+  const command = page.getByRole('group').filter({ hasText: 'vault write' }).last()
+  await expect(command, 'the command').toContainText(`vault write ${ns && `-namespace=${ns.slice(0, -1)} `}${mount}/`)
   await page.getByRole('link', { name: `${mount}/` }).click()
   if (isPki) await confirm(page, 'Leave') // the private key was not saved
   await field(page, isPki ? 'Role name' : 'Key name').waitFor()
-  equal(await page.getByText(/denied|no access/i).count(), 0, 'denials on the engine’s page')
+  await settled(page)
+  await expect(page.getByText(/denied|no access/i), 'denials on the engine’s page').toHaveCount(0, { timeout: 3000 }) // before a toast expires
   await both(page, `pki-unlisted-${mount}`)
   await page.getByRole('link', { name: new RegExp(`^${name} `) }).click()
   await page.getByRole('heading', { name, level: 1 }).waitFor()
@@ -133,7 +133,7 @@ export const operators = () => withCa('ops', async (root) => {
   await press(page, 'Rotate…')
   await confirm(page, 'Rotate')
   await page.getByText('CRLs rotated.').waitFor()
-  check(Number(await fact(page, 'CRL number')) > number, 'the CRL was not rotated')
+  await until('the CRL has a higher number', async () => Number(await fact(page, 'CRL number')) > number)
   await assertNoComplaint(page)
   await eventually(() => page.getByRole('tab').allInnerTexts(), ['Overview', 'Certificates', 'CRL', 'ACME'], 'the tabs')
 

@@ -1,7 +1,7 @@
 // A certificate authority on its pages: a root, a role, a certificate made and revoked.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { api, both, check, enter, equal, eventually, keys, narrowWindow } from './lib.mjs'
-import { fact } from './pki-lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, narrowWindow, settled } from './lib.mjs'
+import { fact, factIs, timeOf } from './pki-lib.mjs'
 
 const at = '/secrets/pki%2F/'
 
@@ -18,9 +18,9 @@ export async function day() {
   await page.getByRole('heading', { name: 'main', level: 1 }).waitFor()
   const { data: root } = await api('GET', 'pki/issuer/main')
   await eventually(async () => (await page.getByLabel('Certificate', { exact: true }).innerText()).trim(), root.certificate.trim(), 'the root')
-  equal(await fact(page, 'Subject'), 'CN=Example Root', 'the subject')
-  equal(await fact(page, 'Serial number'), root.serial_number, 'the serial number')
-  check(/expires in 3,649 days$/.test(await fact(page, 'Valid until')), 'the validity')
+  await eventually(() => fact(page, 'Subject'), 'CN=Example Root', 'the subject')
+  await eventually(() => fact(page, 'Serial number'), root.serial_number, 'the serial number')
+  await expect.poll(() => fact(page, 'Valid until'), 'the validity').toMatch(/expires in 3,649 days$/)
   await both(page, 'pki-issuer')
 
   await page.getByRole('link', { name: 'pki/' }).click()
@@ -42,7 +42,7 @@ export async function day() {
   await page.getByLabel('Common name', { exact: true }).fill('app.example.com')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
   await page.getByText('is not stored and not shown again').waitFor()
-  equal(await page.getByText(/-----BEGIN .*PRIVATE KEY/).count(), 0, 'the key before it is asked for')
+  await absent(page.getByText(/-----BEGIN .*PRIVATE KEY/), 'the key before it is asked for')
   await page.getByRole('button', { name: 'Show the private key' }).click()
   createPrivateKey(await page.getByLabel('Private key', { exact: true }).innerText()) // with its lines as they were
   await both(page, 'pki-key')
@@ -55,20 +55,20 @@ export async function day() {
   await page.getByRole('status').getByRole('link', { name: serial }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Leave' }).click()
   await page.getByRole('heading', { name: 'app.example.com', level: 1 }).waitFor()
-  equal([await fact(page, 'Subject'), await fact(page, 'Serial number')], ['CN=app.example.com', serial], 'the certificate')
-  check(new Date(made.validFrom).getTime() === Date.parse(await page.locator('dt:text-is("Valid from") + dd time').getAttribute('datetime')), 'its beginning')
-  check(/expires (in 2 days|tomorrow)$/.test(await fact(page, 'Valid until')), 'its end')
+  await factIs(page, 'Subject', 'CN=app.example.com')
+  await factIs(page, 'Serial number', serial)
+  await eventually(() => timeOf(page, 'Valid from'), Date.parse(made.validFrom), 'its beginning')
+  await expect.poll(() => fact(page, 'Valid until'), 'its end').toMatch(/expires (in 2 days|tomorrow)$/)
   await page.getByRole('button', { name: 'Revoke…' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Revoke' }).click()
   await page.getByText('revoked', { exact: true }).waitFor()
-  equal(await page.getByRole('button', { name: 'Revoke…' }).count(), 0, 'offers to revoke again')
+  await absent(page.getByRole('button', { name: 'Revoke…' }), 'offers to revoke again')
   check((await api('GET', 'pki/cert/' + serial)).data.revocation_time > 0, 'it is revoked')
   await both(page, 'pki-revoked')
   await page.getByRole('link', { name: 'pki/' }).click()
   await page.getByRole('tab', { name: 'Certificates' }).click()
   const listed = page.getByRole('row').filter({ hasText: serial })
-  await listed.waitFor()
-  check(/^app\.example\.com\s*revoked\s*expires (in 2 days|tomorrow)\s/.test(await listed.innerText()), `the certificate in the list: ${await listed.innerText()}`)
+  await expect(listed, 'the certificate in the list').toHaveText(/^app\.example\.com\s*revoked\s*expires (in 2 days|tomorrow)\s/, { useInnerText: true })
   await both(page, 'pki')
 }
 
@@ -86,10 +86,14 @@ export async function intermediate() {
   }
   const arrived = async (name) => {
     await page.getByText('About this issuer').waitFor()
-    equal(await fact(page, 'Subject'), 'CN=' + name, 'the intermediate')
+    await eventually(() => fact(page, 'Subject'), 'CN=' + name, 'the intermediate')
     equal((await api('GET', 'pki_int/issuer/' + name.toLowerCase().replace(' ', '-'))).data.subject, 'CN=' + name, 'the issuer with the proposed name')
-    check(!(await fact(page, 'Key')).startsWith('not on'), 'its key')
-    check(new X509Certificate(await page.getByLabel('Certificate', { exact: true }).innerText()).verify(new X509Certificate(root).publicKey), 'who signed it')
+    await settled(page)
+    await expect.poll(() => fact(page, 'Key'), 'its key').not.toMatch(/^not on/)
+    const shown = page.getByLabel('Certificate', { exact: true })
+    await expect(shown).toContainText('END CERTIFICATE')
+    const certificate = new X509Certificate(await shown.innerText())
+    check(certificate.verify(new X509Certificate(root).publicKey), 'who signed it')
     await eventually(async () => (await page.getByLabel('Chain', { exact: true }).innerText()).match(/BEGIN CERTIFICATE/g).length, 2, 'the chain')
   }
   await ask('Between One')
@@ -117,10 +121,9 @@ export async function intermediate() {
   for (const [id, { subject, key_id, is_default }] of Object.entries(issuers.key_info)) {
     const there = await enter(keys.root, `/secrets/pki_int%2F/show/issuers/${id}`)
     await there.getByText('About this issuer').waitFor()
-    await there.waitForLoadState('networkidle') // what it may do is known then
     const offered = there.getByRole('button', { name: 'Make default' })
     if (key_id && !is_default) await offered.waitFor()
-    else equal(await offered.count(), 0, `offers to make ${subject} the default`)
+    else await absent(offered, `offers to make ${subject} the default`)
     await there.close()
   }
 }
@@ -144,20 +147,20 @@ export async function narrow() {
   await page.getByLabel('Common name', { exact: true }).fill('narrow.example.com')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
   await page.getByText('is not stored and not shown again').waitFor()
-  equal(await page.getByRole('button', { name: /^(Delete|Save|Revoke…)$/ }).count(), 0, 'offers what would be refused')
+  await absent(page.getByRole('button', { name: /^(Delete|Save|Revoke…)$/ }), 'offers what would be refused')
   await both(page, 'pki-narrow')
   await page.getByRole('status').getByRole('link').click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Leave' }).click()
   await page.getByText('About this certificate').waitFor()
-  equal(await page.getByRole('button', { name: 'Revoke…' }).count(), 0, 'offers to revoke')
+  await absent(page.getByRole('button', { name: 'Revoke…' }), 'offers to revoke')
   await page.getByRole('link', { name: 'pki/' }).click()
   await page.getByLabel('Role name').waitFor()
-  equal(await page.getByRole('link', { name: /^Create/ }).count(), 0, 'offers to create')
+  await absent(page.getByRole('link', { name: /^Create/ }), 'offers to create')
   // Forms that are opened by their address say what lacks; so does one without a description to make it of.
   for (const [form, lacks] of [['root', 'pki/root/generate/internal'], ['intermediate', 'pki/intermediate/generate/internal']]) {
     const there = await enter(auth.client_token, at + 'show/' + form)
     await there.getByText(`This requires “update” at ${lacks}`).waitFor()
-    equal(await there.getByRole('button', { name: /^(Create|Generate CSR)$/ }).count(), 0, `offers ${form}`)
+    await absent(there.getByRole('button', { name: /^(Create|Generate CSR)$/ }), `offers ${form}`)
     await both(there, `pki-lacks-${form}`)
   }
 }
@@ -170,13 +173,13 @@ export async function undescribed() {
   await page.getByRole('link', { name: 'Create root' }).click()
   await page.getByLabel('Common name', { exact: true }).fill('Another Root')
   await page.getByLabel('Issuer name', { exact: true }).fill('another')
-  equal(await page.getByText('more settings').count(), 0, 'more of a form than is known')
+  await absent(page.getByText('more settings'), 'more of a form than is known')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('heading', { name: 'another', level: 1 }).waitFor()
   await page.getByRole('link', { name: 'pki/' }).click()
   await page.getByRole('link', { name: 'web', exact: true }).click()
   await page.getByRole('tab', { name: 'Settings' }).click()
   await page.getByText('vault write pki/roles/web …').waitFor()
-  equal(await fact(page, 'Allowed domains'), 'example.com', 'the role, all the same')
+  await eventually(() => fact(page, 'Allowed domains'), 'example.com', 'the role, all the same')
   await both(page, 'pki-undescribed')
 }

@@ -1,7 +1,6 @@
 // The list of policies says what each covers and who uses it, and forms choose policies with chips.
-import { settled, trackRequests } from './faults.mjs'
 import { chips, click, look, withNamespace } from './forms.mjs'
-import { api, axe, enter, equal, eventually, keys } from './lib.mjs'
+import { absent, api, axe, enter, equal, eventually, expect, keys, settled } from './lib.mjs'
 
 const rule = (path, ...capabilities) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`
 const cells = async (page, name) => {
@@ -27,7 +26,8 @@ export const pathsAndHolders = () => withNamespace('usage', async () => {
   const billing = ['secret/data/billing/bank deny secret/data/billing/* read, update', 'finance group ci (approle) role Ada Lovelace']
   await eventually(() => cells(page, 'billing'), billing, 'a policy with holders')
   await eventually(() => cells(page, 'old'), ['old/* read', 'unused'], 'an unused policy')
-  equal((await cells(page, 'viewer'))[1], 'In use', 'a policy that only a token has')
+  await eventually(async () => (await cells(page, 'viewer'))[1], 'In use', 'a policy that only a token has')
+  await settled(page)
   equal((await requests(page)).filter(({ url }) => url.includes('sys/access/')).length, 1, 'reports')
   await look(page, 'policy-list')
 
@@ -36,7 +36,7 @@ export const pathsAndHolders = () => withNamespace('usage', async () => {
   await page.getByText('could not be checked').waitFor()
   await page.unroute('**/role/ci')
   await click(page, 'button', 'Check again')
-  await eventually(() => page.getByRole('list', { name: 'Used by' }).getByRole('listitem').count(), 3, 'holders')
+  await expect(page.getByRole('list', { name: 'Used by' }).getByRole('listitem'), 'holders').toHaveCount(3)
   await look(page, 'policy-holders')
 
   await click(page, 'link', 'Tokens and leases')
@@ -49,11 +49,12 @@ export const pathsAndHolders = () => withNamespace('usage', async () => {
   await click(page, 'button', 'Look up')
   await click(page, 'tab', 'All tokens')
   await adasToken.click()
-  await eventually(() => input.inputValue(), accessor, 'the accessor above the token that Revoke acts on')
+  await expect(input, 'the accessor above the token that Revoke acts on').toHaveValue(accessor)
 
   const narrow = await enter(viewer.client_token, '/policies?namespace=usage')
   await eventually(() => cells(narrow, 'old'), ['old/* read', 'Unknown'], 'an unused policy, without the review')
-  equal(await cells(narrow, 'billing'), ['You may not read this policy', 'Unknown'], 'an unreadable policy')
+  await eventually(() => cells(narrow, 'billing'), ['You may not read this policy', 'Unknown'], 'an unreadable policy')
+  await settled(narrow)
   equal((await requests(narrow)).filter(({ status }) => status === 403), [], 'refused requests')
 
   await Promise.all(Array.from({ length: 200 }, (_, i) => post(`auth/token/roles/job-${i}`, { allowed_policies: ['old'] })))
@@ -75,11 +76,11 @@ export const chooseWithChips = () => withNamespace('chips', async () => {
   await input.pressSequentially('app')
   await page.getByRole('option', { name: 'app-admin' }).hover()
   await input.press('Enter')
-  equal(await chips(input), ['app'], 'Enter without a selection')
+  await eventually(() => chips(input), ['app'], 'Enter without a selection')
   await page.getByText('There is no policy called app yet').waitFor()
 
   for (const key of ['d', 'ArrowDown', 'Tab']) await input.press(key)
-  equal(await chips(input), ['app', 'default'], 'Tab on a suggestion')
+  await eventually(() => chips(input), ['app', 'default'], 'Tab on a suggestion')
 
   for (const key of ['Backspace', 'b', 'ArrowDown', 'Enter']) await input.press(key)
   await input.click()
@@ -96,11 +97,10 @@ export const chooseWithChips = () => withNamespace('chips', async () => {
   equal(await created(page), ['app-a', 'billing', 'default', 'deploy'], 'with text that is not a chip yet')
 
   const { auth } = await api('POST', 'chips/auth/token/create', { policies: ['billing', 'deploy'] })
-  const narrow = trackRequests(await enter(auth.client_token, '/tokens?namespace=chips'))
+  const narrow = await enter(auth.client_token, '/tokens?namespace=chips')
   await narrow.getByRole('tab', { name: 'Look up', selected: true }).waitFor()
   await click(narrow, 'tab', 'Create a token')
   await narrow.getByLabel('Policies').fill('deploy')
-  await settled(narrow)
-  equal(await narrow.getByText('There is no policy').count(), 0, 'warnings without list')
+  await absent(narrow.getByText('There is no policy'), 'warnings without list')
   equal(await created(narrow), ['default', 'deploy'], 'without list')
 })

@@ -1,6 +1,5 @@
 // "Who read this?", and what the audit log hides.
-import { settled, trackRequests } from './faults.mjs'
-import { api, both, enter, eventually, keys, nodes } from './lib.mjs'
+import { api, both, enter, eventually, expect, keys, nodes, settled } from './lib.mjs'
 
 const post = (path, body = {}, token = keys.root) => api('POST', path, body, token)
 const tokenFrom = async (path, body) => (await post(path, body)).auth.client_token
@@ -77,7 +76,7 @@ export async function oneRowEach() {
   await page.getByRole('dialog', { name: '2 reads' }).getByRole('button', { name: 'Close' }).click()
 
   await page.getByRole('link', { name: 'Raw records' }).click()
-  await eventually(() => rowsOf(page, 'Audit records').filter({ hasText: 'not found' }).count(), 3, 'reads that found nothing')
+  await expect(rowsOf(page, 'Audit records').filter({ hasText: 'not found' }), 'reads that found nothing').toHaveCount(3)
   const callersBySearch = {
     'Countess Lovelace': ['Countess Lovelace', 'Countess Lovelace token-deploy', 'Countess Lovelace'],
     'billing (read-roles)': Array(3).fill('billing (read-roles)'),
@@ -132,7 +131,7 @@ export async function hidesBrowsing() {
   const mine = await tokenFrom('auth/token/create', { display_name: 'browsing', ttl: '1h' })
   const other = await tokenFrom('auth/token/create', { display_name: 'browsing-too', ttl: '1h' })
 
-  const page = trackRequests(await enter(mine, '/secrets/browsed%2F/show/metadata/pay'))
+  const page = await enter(mine, '/secrets/browsed%2F/show/metadata/pay')
   await page.getByRole('button', { name: 'Show max_versions', exact: true }).waitFor()
   await settled(page)
   const links = await page.locator('nav[aria-label="Main"] a').evaluateAll((all) => all.map((a) => a.getAttribute('href')))

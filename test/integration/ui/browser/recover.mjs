@@ -1,7 +1,7 @@
 // Secrets, folders, policies and roles come back from a snapshot, and nothing else changes.
 import { auto, planFor, watchStatus, wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, setting, tokenWith, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, setting, settled, tokenWith, until } from './lib.mjs'
 
 export const load = 'sys/storage/raft/snapshot-load'
 export const put = (path, password) => api('POST', `secret/data/${path}`, { data: { password } })
@@ -43,7 +43,7 @@ export async function destroyed() {
     const shown = await banner(page).locator('time').first().getAttribute('datetime')
     check(Math.abs(Date.parse(shown) - Date.parse(created)) < 1000, `the banner says ${shown}, the listing ${created}`)
     await page.getByRole('button', { name: 'Show password' }).waitFor()
-    check(!(await page.content()).includes('the-lost-password'), 'the value is shown before it was asked for')
+    await lacksSecret(page, 'the-lost-password', 'the value is shown before it was asked for')
     await wideAndNarrow(page, 'recover-secret')
     await click(page, 'button', 'Show password')
     await page.getByText('the-lost-password').waitFor()
@@ -63,7 +63,7 @@ export async function destroyed() {
     await put('lost/db', 'a-newer-password')
     await click(page, 'button', 'Recover this secret…')
     await page.getByRole('region', { name: 'Differences' }).waitFor()
-    check(!(await page.content()).includes('a-newer-password'), 'the live value is shown before it was asked for')
+    await lacksSecret(page, 'a-newer-password', 'the live value is shown before it was asked for')
     await wideAndNarrow(page, 'recover-confirm')
     await put('lost/db', 'written-meanwhile')
     await confirm(page, 'Recover')
@@ -123,7 +123,7 @@ export async function uploaded() {
 async function folder(page, names) {
   await click(page, 'link', 'secret/')
   await page.getByRole('searchbox').fill('shop')
-  await until('the names are filtered', async () => await page.locator('.keys a').count() === 1)
+  await expect(page.locator('.keys a'), 'the names are filtered').toHaveCount(1)
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: 'shop/ in the snapshot' }).waitFor()
   await click(page, 'button', 'Recover this folder…')
@@ -183,6 +183,7 @@ async function inNamespace(page) {
   await page.getByRole('heading', { name: 'Start', level: 1 }).waitFor()
   await page.goto(`${nodes[0]}/ui/cluster/snapshots?namespace=branch`)
   await page.getByText('This page is in the root namespace').waitFor()
+  await settled(page)
   equal(missing.filter((path) => path.includes('snapshot')), [], 'snapshot routes that were asked in a namespace')
 }
 
@@ -198,6 +199,6 @@ async function fewRights() {
   await page.keyboard.press('Enter')
   await recoverOne(page, 'secret', 'with its versions and metadata')
   equal(await live('shop/gone'), 'old', 'the secret')
-  equal(await page.getByRole('button', { name: 'Unload…' }).count(), 0, 'buttons to unload')
+  await absent(page.getByRole('button', { name: 'Unload…' }), 'buttons to unload')
   equal(forbidden, [], 'refused requests')
 }

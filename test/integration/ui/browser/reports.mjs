@@ -1,5 +1,5 @@
 // Access reports and stale secrets: as root, with few rights, and in a namespace.
-import { api, both, button, check, enter, equal, eventually, keys, retype, shots, tokenWith, until } from './lib.mjs'
+import { absent, api, both, button, enter, equal, eventually, expect, keys, retype, settled, shots, tokenWith, until } from './lib.mjs'
 
 const secretPage = '/secrets/reports%2F/show/team/db'
 const rule = (path, capability = 'read') => `path "${path}" {\n  capabilities = ["${capability}"]\n}\n`
@@ -48,16 +48,17 @@ export const who = withFixture(async () => {
   await page.getByTitle('access to team/db').click()
   await link(row(page, 'Who has access', 'for */web'), 'db-reader').waitFor()
   await row(page, 'Who has access', 'Only if identity.entity.name is "team"').first().waitFor()
-  check((await link(page, 'dba').getAttribute('href')).includes('/identity/group/'), 'the group has no link')
+  await expect(link(page, 'dba'), 'the link of the group').toHaveAttribute('href', /\/identity\/group\//)
   await inspect(page, 'report-who')
   await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange', { bubbles: true })))
   await page.getByLabel('Capability').selectOption('delete all versions')
   await status(page, 'delete on reports/metadata/team/db').waitFor()
-  equal(await row(page, 'Who has access', 'shop').count(), 0, 'roles that may delete')
+  await absent(row(page, 'Who has access', 'shop'), 'roles that may delete')
   equal(await statuses(page, 'sys/access/who'), [200, 200], 'reports')
   await page.getByLabel('Capability').selectOption('read')
   await link(page, 'shop').click()
   await page.getByRole('heading', { name: 'shop', level: 1 }).waitFor()
+  await settled(page)
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
   await status(await enter(keys.root, '/secrets/reports%2F/show/data/odd?tab=access'), 'reports/data/data/odd').waitFor()
   await api('DELETE', 'sys/policies/acl/own-folder')
@@ -79,7 +80,7 @@ export const anyPath = withFixture(async () => {
   await button(page, 'Check').click()
   await status(page, 'Allowed read reports/data/team/db').waitFor()
   await page.getByLabel('Check for').selectOption('accessor')
-  equal(await status(page, 'Allowed').count(), 0, 'results for the previous input')
+  await absent(status(page, 'Allowed'), 'results for the previous input')
   await page.getByLabel('Token accessor').fill((await api('POST', 'auth/token/create', { policies: ['default'] })).auth.accessor)
   await button(page, 'Check').click()
   await status(page, 'Denied read reports/data/team/db').waitFor()
@@ -114,7 +115,7 @@ export const preview = withFixture(async () => {
   equal(await storedPolicy(), previewed, 'the saved policy')
   const reader = await enter((await api('POST', 'auth/token/create', { policies: ['db-reader'] })).auth.client_token, '/secrets/reports%2F/list/team/')
   await link(reader, 'cache').waitFor()
-  equal(await link(reader, 'db').count(), 0, 'secrets that the list filter hides')
+  await absent(link(reader, 'db'), 'secrets that the list filter hides')
   await reader.close()
 
   await page.route('**/dry-run/*', (route) => route.fulfill({ status: 400, json: { errors: ['the report timed out'] } }))
@@ -154,15 +155,16 @@ export const attention = withFixture(async () => {
   await page.getByRole('tab', { name: 'Versions' }).click()
   await button(page, 'More about this secret').click()
   await page.getByRole('menuitem', { name: 'Delete this version' }).waitFor()
+  await settled(page)
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
 
   // The test's root token is always a finding, so this removes the findings from the real response.
   const review = await api('GET', 'sys/access/review')
   await page.route('**/sys/access/review*', (route) => route.fulfill({ json: { ...review, warnings: null, data: { ...review.data, findings: [], counts: {} } } }))
   await page.route('**/sys/kv/stale*', (route) => route.fulfill({ status: 503, json: { errors: ['refused by the test'] } }))
-  await page.goto(new URL('/ui/', page.url()).href, { waitUntil: 'networkidle' })
+  await page.goto(new URL('/ui/', page.url()).href)
   await link(page, /^Stale secrets The check failed/).waitFor()
-  equal(await link(page, /^Access review/).count(), 0, 'reports without findings')
+  await absent(link(page, /^Access review/), 'reports without findings')
   await page.goto(new URL('/ui/policies?tab=review', page.url()).href)
   await page.getByText('No findings.').waitFor()
   await page.getByText(/Limits of this report:.*Batch tokens/).waitFor()
@@ -187,6 +189,7 @@ export const dueDates = withFixture(async () => {
   await button(page, 'Save').click()
   await page.locator(`time[datetime="${(await metadata('db')).last_read}"]`, { hasText: '(UTC)' }).waitFor()
   await page.getByText('90 days', { exact: true }).waitFor()
+  await settled(page)
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
   if (shots) await inspect(page, 'report-metadata')
 
@@ -207,13 +210,14 @@ export const fewRights = withFixture(async () => {
   // The first rule lacks data/, and the last lacks sudo.
   const token = await tokenWith({ 'reports/team/*': ['read'], 'sys/policies/acl/db-reader': ['read', 'update'], 'sys/access/*': ['read', 'update'] }, 'few-rights')
   const start = await enter(token, '/')
-  await start.waitForLoadState('networkidle')
+  await settled(start)
   equal([...await statuses(start, 'sys/access/'), ...await statuses(start, 'sys/kv/')], [], 'reports of the start page')
 
   const page = await enter(token, secretPage + '?tab=access')
   await status(page, 'Denied read reports/data/team/db').waitFor()
   await page.getByText('To see who else has access').waitFor()
-  equal([await page.getByRole('alert').count(), await statuses(page, 'sys/access/')], [0, [200]], 'errors and reports')
+  await absent(page.getByRole('alert'), 'errors')
+  equal(await statuses(page, 'sys/access/'), [200], 'reports')
   await inspect(page, 'report-own')
   await page.getByRole('tab', { name: 'Data', exact: true }).click()
   await button(page, 'Why was I denied?').click()
@@ -221,6 +225,7 @@ export const fewRights = withFixture(async () => {
   await inspect(page, 'report-denied')
   await link(page, 'Check another path').click()
   await page.getByLabel('Check for').waitFor()
+  await settled(page)
   await eventually(() => page.getByLabel('Check for').locator('option').allInnerTexts(), ['My token'], 'choices')
   await page.getByRole('tab', { name: 'Policies' }).click()
   await button(page.locator('.note').filter({ visible: true }), 'Why was I denied?').click()
@@ -252,7 +257,7 @@ export async function inNamespace() {
   const root = await openInTenant(keys.root, '/secrets/v1%2F/show/key?tab=access')
   await link(root, 'tenant-admin').first().waitFor()
   await row(root, 'Who has access', 'from-parent').first().waitFor()
-  equal(await link(root, 'from-parent').count(), 0, 'links to a policy of another namespace')
+  await absent(link(root, 'from-parent'), 'links to a policy of another namespace')
   equal(await statuses(root, 'v1/key'), [], 'reads of the secret')
 
   const page = await openInTenant((await api('POST', 'tenant/auth/token/create', { policies: ['tenant-admin'] })).auth.client_token, '/')

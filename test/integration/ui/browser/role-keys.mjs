@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
-import { api, both, check, enter, keys, nodes, tokenWith } from './lib.mjs'
+import { api, both, enter, expect, keys, nodes, tokenWith } from './lib.mjs'
 import { block, press, withCa } from './pki-lib.mjs'
 
 async function runCsrCommand(page) {
@@ -26,8 +26,9 @@ export const pki = () => withCa('role-keys', async () => {
   await api('POST', 'sys/mounts/role-keys/tune', { allowed_response_headers: ['Replay-Nonce', 'Link', 'Location'] })
   await api('POST', 'role-keys/config/cluster', { path: `${nodes[0]}/v1/role-keys` })
   await api('POST', 'role-keys/config/acme', { enabled: true, default_directory_policy: 'role:rsa' })
-  const certbot = await block(await enter(keys.root, '/secrets/role-keys%2F/list/?tab=acme'), 'Example with certbot')
-  check(certbot.includes('--key-type rsa --rsa-key-size 3072'), `the command ignores the default directory's role: ${certbot}`)
+  const acme = await enter(keys.root, '/secrets/role-keys%2F/list/?tab=acme')
+  const certbot = acme.getByRole('group', { name: 'Example with certbot', exact: true })
+  await expect(certbot, 'the command for the role of the default directory').toContainText('--key-type rsa --rsa-key-size 3072')
 })
 
 export async function ssh() {

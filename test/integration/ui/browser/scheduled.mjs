@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { auto, watchStatus, wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
-import { api, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
+import { absent, api, enter, equal, eventually, expect, keys, lacksSecret, nodes, tokenWith, until } from './lib.mjs'
 import { field } from './records.mjs'
 import { banner, click, live, load, loaded, put, unloadAll } from './recover.mjs'
 
@@ -71,7 +71,7 @@ export const changes = withSchedule(async () => {
   await wideAndNarrow(page, 'recover-changes')
   await rows(page).nth(2).getByRole('button', { name: /^View/ }).click()
   await page.getByRole('button', { name: 'Show password' }).waitFor()
-  check(!/the-(first|second)-password/.test(await page.content()), 'a value is shown before it was asked for')
+  for (const { password } of [first, second]) await lacksSecret(page, password, 'a value is shown before it was asked for')
   await wideAndNarrow(page, 'recover-changes-view')
   await click(page, 'button', 'Show password')
   await page.getByText(second.password).waitFor()
@@ -86,8 +86,8 @@ export const changes = withSchedule(async () => {
   await page.goto(`${nodes[1]}/ui/recover?schedule=hourly`)
   await search('secret/billing/db')
   await page.getByText('Checked 5 of 6 snapshots').waitFor()
-  equal((await summary(page)).slice(1, 4), ['Version 3: Earlier state unknown', 'not checked', 'Version 1: Created'], 'around a damaged snapshot')
-  equal(await page.getByRole('region', { name: 'Snapshots of hourly' }).getByRole('button').count(), 6, 'snapshots that can still be loaded')
+  await eventually(async () => (await summary(page)).slice(1, 4), ['Version 3: Earlier state unknown', 'not checked', 'Version 1: Created'], 'around a damaged snapshot')
+  await expect(page.getByRole('region', { name: 'Snapshots of hourly' }).getByRole('button'), 'snapshots that can still be loaded').toHaveCount(6)
 
   await api('POST', 'secret/destroy/billing/db', { versions: [1] })
   await take()
@@ -95,14 +95,14 @@ export const changes = withSchedule(async () => {
   await scan(page)
   await eventually(async () => (await summary(page))[0], 'Version 1 destroyed: Destroyed', 'an older version')
   await rows(page).nth(2).getByRole('button', { name: /^Load/ }).click()
-  await eventually(() => page.getByLabel('Version in the snapshot').inputValue(), '1', 'the version to recover')
+  await expect(page.getByLabel('Version in the snapshot'), 'the version to recover').toHaveValue('1')
   await api('DELETE', 'secret/metadata/billing/db')
   const { url } = (await api('GET', `${load}/${(await loaded())[0]}`)).data
   await unloadAll()
   await loadSnapshot(url) // the tab's own snapshot would not survive a page load
   await page.goto(page.url().replace('version=1', 'version=9'))
   await page.getByText('Version 9 is not in the snapshot').waitFor()
-  check((await page.getByRole('link', { name: 'load one from another time' }).getAttribute('href')).includes('version=9'), 'the link drops the version')
+  await expect(page.getByRole('link', { name: 'load one from another time' }), 'the link keeps the version').toHaveAttribute('href', /version=9/)
   await page.goto(page.url().replace('version=9', 'version=3'))
   await page.getByLabel('Version in the snapshot').waitFor()
   await click(page, 'button', 'Recover this secret…')
@@ -121,7 +121,7 @@ export const interruptedScan = withSchedule(async () => {
   await before(page, loading, 2, () => click(page, 'button', 'Stop'))
   await scan(page)
   await page.getByRole('button', { name: 'Check older snapshots…' }).waitFor()
-  equal(await summary(page), ['1 key same as live: Earlier state unknown'], 'the result after Stop')
+  await eventually(() => summary(page), ['1 key same as live: Earlier state unknown'], 'the result after Stop')
   equal(await loaded(), [], 'loaded snapshots after Stop')
   await wideAndNarrow(page, 'recover-changes-stopped')
 
@@ -148,7 +148,8 @@ export const interruptedScan = withSchedule(async () => {
   const limited = await enter(token, '/recover?schedule=hourly&mount=secret%2F&path=db')
   const forbidden = watchStatus(limited, 403)
   await limited.getByText('Finding changes requires').waitFor()
-  equal([await limited.getByRole('button', { name: 'Find changes…' }).count(), forbidden], [0, []], 'a token that cannot unload')
+  await absent(limited.getByRole('button', { name: 'Find changes…' }), 'offers to a token that cannot unload')
+  equal(forbidden, [], 'refused requests')
 })
 
 export const interruptedFolder = withSchedule(async () => {

@@ -2,7 +2,7 @@
 import { appendFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { enterShare, keepAll } from './founding.mjs'
-import { both, check, equal, open, setting, signIn } from './lib.mjs'
+import { absent, both, check, lacksText, open, setting, signIn } from './lib.mjs'
 
 /** Initializes the node with 2 of 3 shares. The pages must show `before` and `after`. */
 async function initialize(node, name, before, after) {
@@ -49,7 +49,7 @@ export async function withShares() {
   await page.getByText('waiting for a working seal, or for key shares').waitFor()
   await page.getByRole('list', { name: 'Seals' }).getByText('to be added').waitFor()
   await both(page, 'seals-shares-sealed')
-  check(!(await page.locator('body').innerText()).includes(node.keys), 'the page shows the path of a key file')
+  await lacksText(page.locator('body'), node.keys, 'the page shows the path of a key file')
   await enterShare(page, 'Recovery key share', kept['Recovery key share 3'])
   await page.getByText('1 of 2 shares entered').waitFor()
   await enterShare(page, 'Recovery key share', kept['Recovery key share 1'])
@@ -79,7 +79,7 @@ export async function withoutShares() {
   const page = await open(node.url + '/')
   await page.getByRole('heading', { name: 'This node is waiting to auto-unseal' }).waitFor()
   await page.getByText('The recovery keys cannot unseal the node by themselves').waitFor()
-  equal(await page.locator('form').count(), 0, 'forms that ask for shares in vain')
+  await absent(page.locator('form'), 'forms that ask for shares in vain')
   await both(page, 'seals-waiting')
 
   await rename(join(node.keys, 'nas.lost'), join(node.keys, 'nas'))

@@ -1,5 +1,5 @@
 // The search in the header and in a folder, and two editors of an engine that keeps no versions.
-import { api, both, check, enter, equal, eventually, keys } from './lib.mjs'
+import { absent, api, both, enter, equal, eventually, expect, keys, lacksText, settled } from './lib.mjs'
 import { save } from './secrets.mjs'
 import { inWorld, openAsAda } from './world.mjs'
 
@@ -7,7 +7,7 @@ export async function below(note) {
   await api('POST', 'sys/mounts/deep', { type: 'kv', options: { version: '1' } })
   let next = 0
   await Promise.all(Array.from({ length: 16 }, async () => { // more than one page of paths
-    for (let i; (i = next++) < 2_500;) await api('POST', `deep/${i % 10}/team-${i % 50}/app-${String(i).padStart(4, '0')}`, { k: 'v' })
+    for (let i = next++; i < 2_500; i = next++) await api('POST', `deep/${i % 10}/team-${i % 50}/app-${String(i).padStart(4, '0')}`, { k: 'v' })
   }))
   const page = await enter(keys.root, '/secrets/deep%2F/list/')
   const asked = []
@@ -34,7 +34,7 @@ export async function below(note) {
   const { auth } = await api('POST', 'auth/token/create', { policies: ['lister'] })
   const other = await enter(auth.client_token, '/secrets/deep%2F/list/')
   await other.getByRole('searchbox').waitFor()
-  equal(await other.getByRole('button', { name: 'All folders below' }).count(), 0, 'offers to scan')
+  await absent(other.getByRole('button', { name: 'All folders below' }), 'offers to scan')
 }
 
 /** Engines of version 1 keep no versions: what someone else wrote meanwhile is found just before saving. */
@@ -47,7 +47,7 @@ export async function plainEditors() {
   await save(page)
   const dialog = page.getByRole('dialog', { name: 'Someone saved before you' })
   await dialog.waitFor()
-  check(!/version 0/i.test(await dialog.innerText()), 'it speaks of versions that there are not')
+  await lacksText(dialog, /version 0/i, 'it speaks of versions that there are not')
   equal((await api('GET', 'plain/race')).data, { mine: '0', theirs: '2' }, 'before the decision')
   await dialog.getByRole('button', { name: 'Save merged secret' }).click()
   await dialog.waitFor({ state: 'detached' })
@@ -100,6 +100,7 @@ export const namesake = inWorld(async () => {
   await page.getByRole('option', { name: 'auth/staff/users/ada' }).click()
   await page.getByRole('button', { name: 'Leave' }).click()
   await page.getByRole('link', { name: 'staff/', exact: true }).waitFor()
-  equal(await page.getByLabel('Password', { exact: true }).inputValue(), '', 'the password in the second form')
+  await settled(page)
+  await expect(page.getByLabel('Password', { exact: true }), 'the password in the second form').toHaveValue('')
   await api('DELETE', 'sys/auth/staff')
 })

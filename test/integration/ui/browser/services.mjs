@@ -2,7 +2,7 @@
 import { request } from 'node:https'
 import { confirm } from './destroy.mjs'
 import { chips } from './forms.mjs'
-import { api, both, check, enter, equal, eventually, keys, narrowWindow, nodes, open, setting, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, narrowWindow, nodes, open, setting, settled, tokenWith, until } from './lib.mjs'
 import { field, submit } from './records.mjs'
 
 const { control, mysql, redis, github, ldap } = setting.services
@@ -38,9 +38,15 @@ async function enable(type, path) {
   return page
 }
 
+async function isEmptySecret(input) {
+  await expect(input).toHaveAttribute('type', 'password')
+  await settled(input.page())
+  await expect(input).toHaveValue('')
+}
+
 /** Types into a secret field and clears it, changes another field, and saves. Returns the body that was sent. */
 async function saveWithEmptySecret(page, secret, change) {
-  equal([await field(page, secret).getAttribute('type'), await field(page, secret).inputValue()], ['password', ''], `the type and value of ${secret}`)
+  await isEmptySecret(field(page, secret))
   await fill(page, { [secret]: 'typed' })
   await fill(page, { [secret]: '', ...change })
   const [response] = await Promise.all([page.waitForResponse((r) => r.request().method() === 'POST' && r.url().includes('/config')), submit(field(page, secret))])
@@ -55,17 +61,17 @@ async function database(service, { type, connection, fields, example }) {
   const ofTypes = ['Connection URL', 'Password authentication', 'TLS server name', 'Host', 'CA certificate']
   await click(page, 'link', 'Create connection')
   await field(page, 'Connection URL').waitFor()
-  equal(await present(page, ofTypes), ['Connection URL', 'Password authentication'], 'the fields of PostgreSQL')
+  await eventually(() => present(page, ofTypes), ['Connection URL', 'Password authentication'], 'the fields of PostgreSQL')
   await page.getByLabel('Password authentication').selectOption('scram-sha-256', { force: true }) // must not be sent for another type
   await page.getByLabel('Database type').selectOption(type)
-  equal(await present(page, ofTypes), fields, `the fields of ${type}`)
+  await eventually(() => present(page, ofTypes), fields, `the fields of ${type}`)
   await fill(page, { Name: 'shop', 'Allowed roles': '*', ...connection })
   await page.locator('summary').click()
   await both(page, `${service}-new-connection`)
   await click(page, 'button', 'Create')
   await heading(page, 'shop')
   await field(page, 'Allowed roles').waitFor()
-  equal(await present(page, ofTypes), fields, 'the fields of the stored connection')
+  await eventually(() => present(page, ofTypes), fields, 'the fields of the stored connection')
   equal(await saveWithEmptySecret(page, 'Password', { 'Allowed roles': 'reader' }), { allowed_roles: ['reader'] }, 'the edit')
   await page.getByText('shop saved.').waitFor()
 
@@ -244,7 +250,7 @@ export async function githubMethod() {
   await page.getByLabel('Method').selectOption('token')
   await fill(page, { Token: 'not for GitHub' })
   await page.getByLabel('Method').selectOption('github@github')
-  equal([await field(page, 'GitHub token').getAttribute('type'), await field(page, 'GitHub token').inputValue()], ['password', ''], 'the token field')
+  await isEmptySecret(field(page, 'GitHub token'))
   await fill(page, { 'GitHub token': github.stranger })
   await click(page, 'button', 'Sign in')
   await page.getByRole('alert').waitFor()

@@ -1,7 +1,7 @@
 // The UI asks before it loses a secret that is shown once, until the user has copied or downloaded it.
 import { confirm } from './destroy.mjs'
 import { click, fill, look, withMount } from './forms.mjs'
-import { api, enter, equal, keys, signIn, tokenWith } from './lib.mjs'
+import { absent, api, enter, eventually, expect, keys, signIn, tokenWith } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
 import { field, openForm } from './records.mjs'
 
@@ -11,7 +11,7 @@ const blocksReload = (page) => page.evaluate(() => !dispatchEvent(new Event('bef
 async function cancelQuestion(page, about) {
   await page.getByRole('alertdialog').getByText(about).waitFor()
   await confirm(page, 'Cancel')
-  equal(await blocksReload(page), true, `a reload asks about ${about}`)
+  await eventually(() => blocksReload(page), true, `a reload asks about ${about}`)
 }
 
 export const onPages = () => withCa('once', () => withMount('once-ssh', 'ssh', () => withMount('once-transit', 'transit', async () => {
@@ -59,7 +59,7 @@ export async function inDialogs() {
     if (what === 'token') await look(page, 'shown-once')
     await click(page, 'button', 'Copy')
     await page.getByText(`${what} copied`).waitFor()
-    equal(await blocksReload(page), false, 'a reload asks after a copy')
+    await eventually(() => blocksReload(page), false, 'a reload asks after a copy')
     await click(page, 'button', 'Done')
     await page.getByRole('dialog').waitFor({ state: 'detached' })
   }
@@ -77,9 +77,9 @@ export const renamedIssuer = () => withCa('renamed', async ({ issuer_id }) => {
     await fill(page, { 'Issuer name': name })
     await click(page, 'button', 'Rename')
     await page.getByRole('heading', { name, level: 1 }).waitFor()
-    equal(await page.getByLabel('Signs CRLs').isChecked(), false, 'the unsaved setting')
+    await expect(page.getByLabel('Signs CRLs'), 'the unsaved setting').not.toBeChecked()
     await click(page, 'tab', 'Sign an intermediate')
-    equal(await field(page, 'CSR').inputValue(), 'typed', 'the CSR')
+    await expect(field(page, 'CSR'), 'the CSR').toHaveValue('typed')
     await click(page, 'tab', 'Details')
     await leave(page)
     await confirm(page, 'Leave') // one question for both hidden forms
@@ -96,7 +96,7 @@ export const nextUser = () => withCa('next', async () => {
     await page.clock.fastForward(16 * 60_000)
     await signIn(page, other)
     await page.getByText('This page belongs to another user').waitFor()
-    equal(await key.count(), 0, 'keys that the other user sees')
+    await absent(key, 'keys that the other user sees')
   }
   await fill(page, { 'Common name': 'app.example.com' })
   await click(page, 'button', 'Issue')
@@ -111,5 +111,5 @@ export const nextUser = () => withCa('next', async () => {
   await returnAsOther()
   await click(page, 'button', 'Discard the secret')
   await page.getByRole('navigation', { name: 'Main' }).waitFor()
-  equal(await key.count(), 0, 'discarded keys')
+  await absent(key, 'discarded keys')
 })

@@ -2,14 +2,15 @@
 import { randomUUID } from 'node:crypto'
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { api, both, check, enter, equal, eventually, holding, keys, nodes, open, setting, signIn, until, vault } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, holding, keys, nodes, open, setting, signIn, until, vault } from './lib.mjs'
 
 const reader = 'path "secret/*" { capabilities = ["create", "read", "update", "list", "scan"] }'
 
 const readers = () => api('POST', 'sys/policies/acl/reader-all', { policy: reader })
 const signedIn = (page) => page.locator('nav[aria-label="Main"]').waitFor({ state: 'attached' })
 const go = (page, name = 'Sign in') => page.getByRole('button', { name, exact: true }).click()
-const user = (page) => page.getByRole('button', { name: 'Your session' }).or(page.locator('.account-name').last()).first().innerText()
+const showsUser = (page, name) =>
+  expect(page.getByRole('button', { name: 'Your session' }).or(page.locator('.account-name').last()).first(), 'who is signed in').toContainText(name, { useInnerText: true })
 
 /** The page offers what the server shows to everyone, by its description, and the rest by kind and path. */
 export async function methods() {
@@ -29,7 +30,7 @@ export async function methods() {
   await page.getByLabel('Password', { exact: true }).fill('correct horse')
   await go(page)
   await signedIn(page)
-  check((await user(page)).includes('ada'), 'it is another one who is signed in')
+  await showsUser(page, 'ada')
 
   const other = await open(nodes[1] + '/ui/secrets')
   await other.getByLabel('Method').selectOption('Another method')
@@ -56,7 +57,7 @@ export async function kubernetes() {
   await page.getByLabel('Service account token').fill(setting.kubernetes.jwt + '\n')
   await go(page)
   await signedIn(page)
-  check((await user(page)).includes('app/default (pods)'), `signed in as ${await user(page)}`)
+  await showsUser(page, 'app/default (pods)')
 }
 
 /** A directory's people: the method is set up in its forms, and one of them signs in with the policies of their group. */
@@ -99,7 +100,7 @@ export async function ldap() {
   await page.getByLabel('Password', { exact: true }).fill(password.ada)
   await go(page)
   await signedIn(page)
-  check((await user(page)).includes('ada (directory)'), `signed in as ${await user(page)}`)
+  await showsUser(page, 'ada (directory)')
   await page.getByRole('link', { name: 'secret/' }).waitFor() // which the group's policy shows
 }
 
@@ -116,7 +117,7 @@ export async function oidc() {
   await go(page, 'Continue with the provider')
   await signedIn(page)
   await until('the window closes, or says that one may', async () => (await popup).isClosed() || /you can close this window/i.test(await (await popup).locator('body').innerText().catch(() => '')))
-  check((await user(page)).includes('ada'), `signed in as ${await user(page)}`)
+  await showsUser(page, 'ada')
 }
 
 /** By the browser's own certificate, which it shows where the server has TLS; the token is renewed for it too. */
@@ -130,7 +131,7 @@ export async function certificate(note) {
   const ways = (page) => page.getByLabel('Method').locator('option').allInnerTexts()
   const untold = await open(plain + '/ui/secrets')
   await untold.getByLabel('Token', { exact: true }).waitFor()
-  check(!(await ways(untold)).some((w) => /Badges|certificate/.test(w)), 'offers a certificate where no browser shows one')
+  await absent(untold.getByLabel('Method').locator('option', { hasText: /Badges|certificate/ }), 'offers a certificate where no browser shows one')
   const without = await open(url + '/ui/secrets', { ignoreHTTPSErrors: true })
   await without.getByRole('button', { name: 'Sign in with my certificate' }).waitFor()
   await eventually(() => ways(without), ['Badges (badges)', 'Token', 'Another method'], 'the methods')
@@ -146,7 +147,7 @@ export async function certificate(note) {
     const began = Date.now()
     await page.waitForResponse((r) => r.url().endsWith('/auth/token/renew-self') && r.ok())
     note(`renewed for the certificate after ${Date.now() - began} ms`)
-    check((await user(page)).includes('badges'), `signed in as ${await user(page)}`)
+    await showsUser(page, 'badges')
   })
 }
 
@@ -177,7 +178,7 @@ export async function namespaces() {
   await both(page, 'namespaces')
   await page.getByRole('menuitem', { name: 'dev/deep' }).click()
   await page.getByRole('link', { name: 'deep-kv/' }).waitFor()
-  equal(await page.getByRole('link', { name: 'team-kv/' }).count(), 0, 'engines of the namespace that was left')
+  await absent(page.getByRole('link', { name: 'team-kv/' }), 'engines of the namespace that was left')
   await picker.click()
   await eventually(entries, ['Up to team/dev', 'Up to team'], 'where bob may go from there')
   await page.keyboard.press('Escape')
@@ -192,7 +193,7 @@ export async function namespaces() {
   await page.getByRole('menuitem', { name: 'Up to team', exact: true }).click()
   const ask = page.getByRole('alertdialog')
   await ask.getByRole('button', { name: 'Cancel' }).click()
-  await eventually(() => page.getByLabel('Value 1').inputValue(), 'v', 'what was typed')
+  await expect(page.getByLabel('Value 1'), 'what was typed').toHaveValue('v')
   await page.getByRole('button', { name: 'Review and save' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
   await page.getByRole('heading', { name: 'app', level: 1 }).waitFor()
@@ -258,7 +259,7 @@ export async function idle() {
   await page.keyboard.press('Shift')
   await page.clock.fastForward('14:00')
   await page.getByRole('heading', { name: 'Secrets', level: 1 }).waitFor()
-  equal(await page.getByRole('heading', { name: 'Sign in again' }).count(), 0, 'it ended while someone was there')
+  await absent(page.getByRole('heading', { name: 'Sign in again' }), 'it ended while someone was there')
   await page.clock.fastForward('02:00')
   await page.getByText('You were signed out after 15 minutes without activity.').waitFor()
   await page.getByText('More options').click()

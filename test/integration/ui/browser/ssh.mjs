@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { confirm, watchWrites } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, snippet, withMount, withNamespace } from './forms.mjs'
-import { api, check, enter, equal, eventually, keys, nodes } from './lib.mjs'
+import { absent, api, check, enter, equal, eventually, expect, keys, nodes, settled } from './lib.mjs'
 import { field } from './records.mjs'
 import { keygen, newKey, newMachines, withSshd } from './sshd.mjs'
 
@@ -86,7 +86,7 @@ export const firstLogin = () => withMount('ssh-day', 'ssh', async () => {
   await click(page, 'link', 'ssh-day/')
   await click(page, 'link', 'Create role')
   await fill(page, { Name: 'web', 'Allowed users': 'root,ubuntu', 'Default user': 'root' })
-  equal(await page.getByLabel('Allowed networks').count(), 0, 'fields of the other key type')
+  await absent(page.getByLabel('Allowed networks'), 'fields of the other key type')
   await look(page, 'ssh-create-role')
   await click(page, 'button', 'Create')
   const commands = await getUserKeys(page, machines)
@@ -105,12 +105,13 @@ export const importedCa = () => withMount('ssh-import', 'ssh', async () => {
   await click(page, 'button', 'Import')
   await page.getByPlaceholder('BEGIN OPENSSH PRIVATE KEY').fill(key.private)
   await click(page, 'button', 'Import CA')
-  equal(await snippet(page, 'Public key of the CA'), key.public.split(' ', 2).join(' '), 'the public key')
+  await eventually(() => snippet(page, 'Public key of the CA'), key.public.split(' ', 2).join(' '), 'the public key')
   const sent = watchWrites(page)
   await click(page, 'button', 'Delete CA')
   const dialog = page.getByRole('alertdialog')
   await dialog.getByText('a snapshot is the only way to get it back').waitFor()
-  equal([await dialog.getByRole('button', { name: 'Delete' }).isDisabled(), sent], [true, []], 'the button and the requests before the name is typed')
+  await expect(dialog.getByRole('button', { name: 'Delete' }), 'the button before the name is typed').toBeDisabled()
+  equal(sent, [], 'requests before the name is typed')
   await confirm(page, 'Delete', 'ssh-import')
   await page.getByRole('button', { name: 'Generate CA' }).waitFor()
   check(await isGone('ssh-import/public_key'), 'the CA is still there')
@@ -121,7 +122,7 @@ export const passwords = () => withMount('ssh-otp', 'ssh', async () => {
   const page = await enter(keys.root, '/secrets/ssh-otp%2F/show/roles')
   await page.getByLabel('Key type', { exact: true }).selectOption('otp')
   await fill(page, { Name: 'once', 'Default user': 'ubuntu', 'Allowed networks': '127.0.0.0/8' })
-  equal(await page.getByLabel('Default extensions', { exact: true }).count(), 0, 'fields of the other key type')
+  await absent(page.getByLabel('Default extensions', { exact: true }), 'fields of the other key type')
   await click(page, 'button', 'Create')
   await fill(page, { 'IP address': '127.0.0.1' })
   await eventually(() => page.getByRole('tab').allInnerTexts(), ['One-time password', 'Settings'], 'tabs')
@@ -146,7 +147,7 @@ export const fewRights = () => withMount('ssh-few', 'ssh', async () => {
   for (const enterKey of [() => fill(page, { 'Public key': key.private }), () => chooseFile(page, join(dotSsh, 'id_rsa'))]) {
     await enterKey()
     await refused('This is a private key')
-    equal(await field(page, 'Public key').inputValue(), '', 'the field')
+    await expect(field(page, 'Public key'), 'the field').toHaveValue('')
     await click(page, 'button', 'Sign')
     await fill(page, { 'Public key': key.private.split('\n').slice(2, -2).join('\n') }) // a part, which nothing marks as private
     await click(page, 'button', 'Sign')
@@ -163,6 +164,7 @@ export const fewRights = () => withMount('ssh-few', 'ssh', async () => {
   await fill(page, { Principals: '' })
   await click(page, 'button', 'Sign')
   equal(await principals(await download(page, 'Download certificate', dotSsh)), ['ubuntu'], 'principals')
+  await settled(page)
   await eventually(async () => [await snippet(page, 'Log in'), await page.getByRole('tab').allInnerTexts()], ['ssh -i ~/.ssh/id_rsa ubuntu@HOST', ['Sign my key']], 'the command and the tabs')
   await checkNoComplaint(page)
 
@@ -170,7 +172,7 @@ export const fewRights = () => withMount('ssh-few', 'ssh', async () => {
   await page.getByRole('link', { name: /^web Sign a key/ }).waitFor()
   await look(page, 'ssh-unlisted')
   await click(page, 'tab', 'Certificate authority')
-  check((await snippet(page, 'Public key of the CA')).startsWith('ssh-ed25519 '), 'no public key')
+  await expect.poll(() => snippet(page, 'Public key of the CA'), 'the public key').toMatch(/^ssh-ed25519 /)
   await checkNoComplaint(page)
 })
 

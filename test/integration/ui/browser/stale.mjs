@@ -1,6 +1,6 @@
 // Pages that stay open while their data is replaced. A recreated secret reuses version numbers, as after a snapshot restore.
 import { confirm, watchWrites } from './destroy.mjs'
-import { api, button, enter, equal, eventually, keys } from './lib.mjs'
+import { api, button, enter, equal, eventually, keys, settled } from './lib.mjs'
 import { loadByApi, takeSnapshot, unloadAll } from './recover.mjs'
 
 const secretPage = '/secrets/replaced%2F/show/app'
@@ -34,8 +34,8 @@ export const history = withSecret(async () => {
 
   await button(page, 'Show the changes of version 1').click()
   await page.getByText('second', { exact: true }).waitFor()
-  const shown = await page.locator('tbody time').getAttribute('datetime')
-  equal(Date.parse(shown), Date.parse((await api('GET', 'replaced/data/app')).data.metadata.created_time), 'the time beside the keys')
+  const shown = async () => Date.parse(await page.locator('tbody time').getAttribute('datetime'))
+  await eventually(shown, Date.parse((await api('GET', 'replaced/data/app')).data.metadata.created_time), 'the time beside the keys')
 })
 
 export const versionLimit = withSecret(async () => {
@@ -141,6 +141,7 @@ export const grant = withSecret(async () => {
     const declineWarning = async () => {
       await button(page, 'Give access anyway').waitFor()
       await confirm(page, 'Cancel')
+      await settled(page)
       equal(sent, [], 'writes')
     }
     await submit.click()

@@ -1,4 +1,4 @@
-import { api, both, check, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, until } from './lib.mjs'
 
 /** Sets up the first node, keeps the shares, and unseals all three, each on its own page. */
 export async function setUp() {
@@ -14,7 +14,7 @@ export async function setUp() {
   const names = ['Unseal key share 1', 'Unseal key share 2', 'Unseal key share 3', 'Unseal key share 4', 'Unseal key share 5', 'Initial root token']
   const on = page.getByRole('button', { name: /left to save|Continue/ })
   for (const name of names) {
-    check(await on.isDisabled(), `the page goes on before ${name} is kept`)
+    await expect(on, `the page goes on before ${name} is kept`).toBeDisabled()
     const row = page.getByRole('listitem').filter({ has: page.getByText(name, { exact: true }) })
     await row.getByRole('button', { name: `Show ${name}` }).click()
     const value = await row.locator('code').innerText()

@@ -1,5 +1,5 @@
 // Lists show policies and bindings, people have names, and tokens can be filtered.
-import { api, both, check, enter, equal, eventually, keys, tokenWith } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, lacksText, tokenWith } from './lib.mjs'
 import { adaToken, inWorld, password } from './world.mjs'
 
 const go = (page, path) => page.evaluate((to) => history.pushState(history.state, '', to), '/ui' + path)
@@ -72,7 +72,7 @@ export const people = inWorld(async () => {
   for (const [name, path] of Object.entries({ members: `/identity/group/${group}?`, holders: '/secrets/secret%2F/show/teams/payments/stripe?tab=access&', owners: '/tokens?tab=list&' })) {
     await page.goto(new URL(`/ui${path}namespace=named`, page.url()).href)
     await page.getByText('ada (staff)').first().waitFor()
-    await eventually(async () => (await page.locator('main').innerText()).match(/entity_[0-9a-f]{8}/g), null, `generated names among the ${name}`)
+    await lacksText(page.locator('main'), /entity_[0-9a-f]{8}/, `generated names among the ${name}`)
     await wideAndNarrow(page, `people-${name}`)
   }
   await page.getByLabel('Filter by policy').fill('payments') // one has it through the group

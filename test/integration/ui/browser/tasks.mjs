@@ -1,5 +1,5 @@
 // The search finds pages by their task, and forgives a typo.
-import { api, both, enter, equal, eventually, keys } from './lib.mjs'
+import { api, both, enter, eventually, expect, keys } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 const search = (page, text) => page.getByRole('combobox', { name: 'Global search' }).fill(text)
@@ -27,7 +27,7 @@ export const tasksAndTypos = inWorld(async () => {
   await search(page, 'quotes')
   await page.keyboard.press('Enter')
   await page.getByText('Searching…').waitFor()
-  equal(await options(page), [], 'guesses before the response')
+  await expect(page.getByRole('listbox', { name: 'Results' }).getByRole('option'), 'guesses before the response').toHaveCount(0)
   await (await held).continue()
   await page.getByRole('heading', { name: 'quotes', level: 1 }).waitFor()
 

@@ -2,7 +2,7 @@
 import { code } from './authenticator.mjs'
 import { confirm } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withMount } from './forms.mjs'
-import { api, check, enter, equal, eventually, keys, until } from './lib.mjs'
+import { absent, api, check, enter, equal, eventually, expect, keys, settled, until } from './lib.mjs'
 
 const secret = 'GEZDGNBVGY3TQOJQ'
 
@@ -41,7 +41,8 @@ export const generated = () => withMount('totp-day', 'totp', async () => {
   await click(page, 'button', 'Done')
 
   await currentCode(page, url)
-  await eventually(async () => [await page.getByRole('img', { name: 'QR code' }).count(), await fact(page, 'Account name').innerText()], [0, 'ada@example.com'], 'QR codes and the account')
+  await expect(fact(page, 'Account name')).toHaveText('ada@example.com', { useInnerText: true })
+  await absent(page.getByRole('img', { name: 'QR code' }), 'QR codes after Done')
   await checkCode(page, code(url, 0), 'The code is invalid or has expired.')
   const used = code(url)
   await checkCode(page, used, 'The code is valid.')
@@ -102,6 +103,7 @@ export const fewRights = () => withMount('totp-few', 'totp', async () => {
   const page = await openFromStart({ 'totp-few/code/ada': ['read'] }, 'totp-few/', 'ada')
   await currentCode(page, url)
   await until('the countdown has the period of the key', async () => Math.abs(Number.parseInt(await page.getByRole('timer').innerText(), 10) - (3600 - (Date.now() / 1000) % 3600)) < 3)
+  await settled(page)
   await eventually(() => page.locator('main h2').allInnerTexts(), ['Current code'], 'cards')
   await checkNoComplaint(page)
   await click(page, 'link', 'totp-few/')
@@ -110,6 +112,7 @@ export const fewRights = () => withMount('totp-few', 'totp', async () => {
 
   const checker = await openFromStart({ 'totp-few/code/ada': ['update'] }, 'totp-few/', 'ada')
   await checkCode(checker, code(url), 'The code is valid.')
+  await settled(checker)
   await eventually(() => checker.locator('main h2').allInnerTexts(), ['Check a code'], 'cards')
   await checkNoComplaint(checker)
 })

@@ -1,6 +1,6 @@
 // Nothing that was typed is lost: by a look at another tab, a token that ends, a sealed node or a save that failed.
 import { chips } from './forms.mjs'
-import { api, check, enter, equal, eventually, keys, nodes, signIn, until } from './lib.mjs'
+import { api, enter, equal, eventually, expect, keys, nodes, settled, signIn, until } from './lib.mjs'
 import { unseal } from './start.mjs'
 
 /** Types into fields of tabs, goes through all tabs, and finds everything as it was. */
@@ -16,9 +16,9 @@ async function across(page, fields) {
   for (const name of await page.getByRole('tab').allInnerTexts()) await tab(name)
   for (const f of fields) {
     await tab(f[0])
-    if (typeof f[2] === 'boolean') await eventually(() => field(f).isChecked(), f[2], `${f[1]} in ${f[0]}`)
+    if (typeof f[2] === 'boolean') await expect(field(f), `${f[1]} in ${f[0]}`).toBeChecked({ checked: f[2] })
     else if (Array.isArray(f[2])) await eventually(() => chips(field(f)), f[2], `${f[1]} in ${f[0]}`)
-    else await eventually(() => field(f).inputValue(), f[2], `${f[1]} in ${f[0]}`)
+    else await expect(field(f), `${f[1]} in ${f[0]}`).toHaveValue(f[2])
   }
 }
 
@@ -58,7 +58,7 @@ export async function forms() {
   await page.getByLabel('Metadata').fill('team=storage')
   await page.getByRole('link', { name: 'Policies' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Cancel' }).click()
-  await eventually(() => page.getByLabel('Metadata').inputValue(), 'team=storage', 'after a look at leaving')
+  await expect(page.getByLabel('Metadata'), 'after a look at leaving').toHaveValue('team=storage')
 
   // Its token ends. Someone signs in who may not see the entity, then someone who may.
   await api('POST', 'auth/token/revoke', { token: auth.client_token })
@@ -67,13 +67,14 @@ export async function forms() {
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
   await signIn(page, other.client_token)
   await page.getByText('Your token has no access to identity/').first().waitFor()
-  await until('who may not see it does not', async () => !await page.getByLabel('Metadata').isVisible())
+  await settled(page)
+  await expect(page.getByLabel('Metadata'), 'who may not see it does not').toBeHidden()
   await api('POST', 'auth/token/revoke', { token: other.client_token })
   await page.getByRole('button', { name: 'Try again' }).first().click()
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
   await signIn(page, keys.root)
-  await until('it is back', () => page.getByLabel('Metadata').isVisible())
-  await eventually(() => page.getByLabel('Metadata').inputValue(), 'team=storage', 'after two others signed in')
+  await expect(page.getByLabel('Metadata'), 'it is back').toBeVisible()
+  await expect(page.getByLabel('Metadata'), 'after two others signed in').toHaveValue('team=storage')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await until('it is saved', async () => (await api('GET', `identity/entity/id/${id}`)).data.metadata?.team === 'storage')
 }
@@ -91,6 +92,6 @@ export async function sealedNode() {
   await failed
   await unseal(page)
   await field.waitFor()
-  await eventually(() => field.inputValue(), '12s', 'what was typed')
-  check(await page.getByRole('dialog').isVisible(), 'the dialog is gone')
+  await expect(field, 'what was typed').toHaveValue('12s')
+  await expect(page.getByRole('dialog'), 'the dialog is gone').toBeVisible()
 }

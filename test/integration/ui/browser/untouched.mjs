@@ -1,7 +1,7 @@
 // What the pages must not change: numbers, odd names, other people's secrets.
 import { readFileSync } from 'node:fs'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, until } from './lib.mjs'
 import { save } from './secrets.mjs'
 
 /** Asks the API for the text of an answer, which JSON.parse would round. */
@@ -234,8 +234,7 @@ export async function offered() {
   await page.getByRole('button', { name: 'Generate a value for row 1' }).click()
   await page.getByRole('menuitem', { name: 'Generate with the policy pins' }).click()
   const value = page.getByLabel('Value 1')
-  await value.and(page.locator(':not(:placeholder-shown)')).waitFor()
-  check(/^[0-9]{12}$/.test(await value.inputValue()), 'the value is not of the policy')
+  await expect(value, 'a value of the policy').toHaveValue(/^[0-9]{12}$/)
   await api('POST', 'sys/auth/names', { type: 'userpass' })
   const user = await enter(keys.root, '/auth/names/users/create')
   await user.getByLabel('Token policies', { exact: true }).fill('paymnts')

@@ -1,10 +1,9 @@
 // Editing a value in its row, and the history of a secret.
-import { settled, trackRequests } from './faults.mjs'
-import { api, both, button, check, enter, equal, eventually, keys, nodes, signIn, tokenWith, until } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, settled, signIn, tokenWith } from './lib.mjs'
 
 const field = (page, key) => page.getByLabel(`Value of ${key}`, { exact: true })
 const tab = (page, name) => page.getByRole('tab', { name, exact: true }).click()
-const focused = (locator) => until(`${locator} has the focus`, () => locator.evaluate((element) => element === document.activeElement))
+const focused = (locator) => expect(locator).toBeFocused()
 const refetch = (page) => page.evaluate(() => dispatchEvent(new Event('visibilitychange')))
 
 const secretPage = '/secrets/rows%2F/show/app'
@@ -79,7 +78,7 @@ export const editInRow = withMount('2', async () => {
 export const keepInput = withMount('2', async () => {
   await put({ a: 'old', b: 'old' })
   const token = await tokenWith({ 'rows/*': ['read', 'update'] }, 'rows')
-  const page = trackRequests(await enter(token, secretPage))
+  const page = await enter(token, secretPage)
 
   // A refetch does not move the base of the edit.
   await typeValue(page, 'a', 'mine')
@@ -117,7 +116,7 @@ export const keepInput = withMount('2', async () => {
   await refetch(page)
   await field(page, 'a').press('Enter')
   await page.getByText('deleted while you were editing').waitFor()
-  equal(await field(page, 'a').inputValue(), 'late', 'the input after a deletion')
+  await expect(field(page, 'a'), 'the input after a deletion').toHaveValue('late')
 
   await tab(page, 'Versions')
   await settled(page) // the list must show the deletion above, and none of those below
@@ -136,7 +135,7 @@ export const keepInput = withMount('2', async () => {
   await page.getByRole('menuitem', { name: 'Show' }).click()
   await button(page, 'Leave').click()
   await button(page, 'Show a').waitFor()
-  equal(await button(page, 'Edit a').count(), 0, 'edit buttons of an older version')
+  await absent(button(page, 'Edit a'), 'edit buttons of an older version')
 
   // A recreated secret reuses its version numbers.
   await tab(page, 'Versions')
@@ -157,7 +156,7 @@ export const keepInput = withMount('2', async () => {
 export const replacedVersion = withMount('2', async () => {
   await put({ a: 'first' })
   const withoutMetadata = await tokenWith({ 'rows/*': ['read', 'update', 'delete'], 'rows/metadata/*': ['deny'] }, 'rows')
-  const page = trackRequests(await enter(withoutMetadata, secretPage))
+  const page = await enter(withoutMetadata, secretPage)
   const refusal = page.getByText('was removed or replaced')
   const choose = async (action) => {
     await button(page, 'More about this secret').click()
@@ -225,15 +224,17 @@ export const history = withMount('2', async () => {
   await row(20).getByText('deploy').waitFor()
   await row(7).getByText(/Deleted by .*deploy/).waitFor()
   await button(page, 'Show changed keys').waitFor()
+  await settled(page)
   equal(await reads(), 0, 'reads before the user asks')
 
   await button(page, 'Show changed keys').click()
   await eventually(() => keysOf(20), 'added url changed password removed host', 'the newest version')
+  await settled(page)
   equal(await reads(), 11, 'reads for ten versions')
-  equal(await keysOf(8), 'Unknown: version 7 is deleted', 'after a deleted version')
-  equal(await keysOf(6), 'Unknown: version 5 is destroyed', 'after a destroyed version')
-  equal(await keysOf(3), 'Unknown: version 2 is no longer kept', 'after a pruned version')
-  check(!(await page.content()).includes('hunter'), 'the history shows a value')
+  await eventually(() => keysOf(8), 'Unknown: version 7 is deleted', 'after a deleted version')
+  await eventually(() => keysOf(6), 'Unknown: version 5 is destroyed', 'after a destroyed version')
+  await eventually(() => keysOf(3), 'Unknown: version 2 is no longer kept', 'after a pruned version')
+  await lacksSecret(page, 'hunter', 'the history shows a value')
 
   await tokenWith({ 'rows/metadata/*': ['read'] }, 'rows')
   await button(page, 'Show the changes of version 10').click()
@@ -246,5 +247,5 @@ export const history = withMount('2', async () => {
 
   await tab(page, 'Data')
   await button(page, 'Show url').waitFor()
-  equal(await button(page, 'Edit url').count(), 0, 'edit buttons of a reader')
+  await absent(button(page, 'Edit url'), 'edit buttons of a reader')
 })

@@ -1,7 +1,7 @@
 // The Health card of the start page, which shows the report of sys/doctor.
 import { spawn } from 'node:child_process'
 import { watchStatus, wideAndNarrow } from './backup.mjs'
-import { api, both, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, tokenWith, until } from './lib.mjs'
 
 const card = (page) => page.locator('main .card').first().filter({ has: page.getByRole('heading', { name: 'Health', exact: true }) })
 const shows = (page, status) => eventually(() => card(page).getByRole('status').locator('.badge').allInnerTexts(), [status], 'the verdict')
@@ -26,7 +26,7 @@ export async function deadNode() {
   const page = await enter(keys.root, '/')
   const findings = card(page).getByRole('region', { name: 'Can I lose a node?' })
   await findings.getByText(new RegExp(`${dead.node_id}.*unreachable`)).waitFor()
-  equal(await card(page).locator('summary', { hasText: dead.node_id }).count(), 1, 'findings about the dead node')
+  await expect(card(page).locator('summary', { hasText: dead.node_id }), 'findings about the dead node').toHaveCount(1)
   await card(page).getByText('These problems also affect 3 checks').waitFor()
   await wideAndNarrow(page, 'verdict-dead-node')
   await findings.getByText('Show the fix').first().click()
@@ -65,7 +65,7 @@ export async function refresh() {
   for (const status of [403, 404, 503]) {
     await page.clock.fastForward(30_000)
     await respond({ status, json: { errors: ['refused by the test'] } }, 'unknown')
-    equal(await card(page).getByText('ok', { exact: true }).count(), 0, 'passed checks of the old report')
+    await expect(card(page).getByText('ok', { exact: true }), 'passed checks of the old report').toHaveCount(0) // rendered with the verdict
     if (status === 403) await both(page, 'verdict-unknown')
     await page.clock.fastForward(30_000)
     await respond({ json }, 'ok')
@@ -86,9 +86,10 @@ export async function refresh() {
 export async function permissions() {
   const plain = await enter(await tokenWith({ 'secret/*': ['read'] }, 'plain'))
   const forbidden = watchStatus(plain, 403)
-  await plain.goto(`${nodes[0]}/ui/`, { waitUntil: 'networkidle' })
+  await plain.goto(`${nodes[0]}/ui/`)
   await plain.getByRole('heading', { name: 'What you can use' }).waitFor()
-  equal([forbidden, await card(plain).count()], [[], 0], 'refused requests and verdicts without the grant')
+  await absent(card(plain), 'verdicts without the grant')
+  equal(forbidden, [], 'refused requests')
 
   const operator = await enter(await tokenWith({ 'sys/ha-status': ['read'] }, 'nodes'), '/')
   await operator.getByText('needs read on sys/doctor').waitFor()
@@ -98,7 +99,7 @@ export async function permissions() {
   const power = card(page).getByRole('region', { name: 'Will it come back after a power cut?' })
   await power.getByText('Show the fix').click()
   await power.getByRole('group', { name: 'Fix', exact: true }).waitFor()
-  equal(await card(page).getByRole('link').count(), 0, 'links to pages that the token cannot use')
+  await absent(card(page).getByRole('link'), 'links to pages that the token cannot use')
 }
 
 export async function development() {
@@ -108,7 +109,7 @@ export async function development() {
     await until('the dev server is ready', () => api('GET', 'auth/token/lookup-self', undefined, 'dev', `http://${address}`).catch(() => false))
     const page = await enter('dev', '/', { node: `http://${address}` })
     await card(page).getByText(/development/i).waitFor()
-    equal(await card(page).locator('.badge').count(), 0, 'severities on a dev server')
+    await absent(card(page).locator('.badge'), 'severities on a dev server')
     await both(page, 'verdict-development')
     await page.close()
   } finally {
@@ -119,7 +120,7 @@ export async function development() {
 export async function trial() {
   const page = await enter(await viewer(), '/secrets')
   const banner = page.getByRole('note').filter({ hasText: 'Trial mode' })
-  equal(await banner.count(), 0, 'trial banners in production')
+  await absent(banner, 'trial banners in production')
 
   const status = await api('GET', 'sys/seal-status')
   const response = await api('GET', 'sys/doctor')
@@ -130,6 +131,6 @@ export async function trial() {
   await page.getByRole('link', { name: 'Start', exact: true }).click()
   await card(page).getByText(report.summary).waitFor()
   await banner.waitFor()
-  equal(await card(page).locator('.badge').count(), 0, 'severities in a trial')
+  await absent(card(page).locator('.badge'), 'severities in a trial')
   await page.close()
 }

@@ -1,7 +1,7 @@
 // Visits every page by following links and tabs. No page may show a raw error or value, have an accessibility fault, or be wider than a phone.
 import { readFileSync } from 'node:fs'
-import { noRawError, noRawValue, settled, trackRequests } from './faults.mjs'
-import { api, both, check, enter, equal, keys, sampled, setting } from './lib.mjs'
+import { noRawError, noRawValue } from './faults.mjs'
+import { api, both, check, enter, equal, keys, sampled, setting, settled } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 /** The routes inside the shell, from the router's source: a new page is walked, or this test fails. */
@@ -64,7 +64,7 @@ async function inspectTabs(page, who, name) {
 /** Returns the routes that it visited. */
 async function walk(who, token, namespace, note) {
   const query = namespace && `?namespace=${namespace}`
-  const page = trackRequests(await enter(token, '/' + query))
+  const page = await enter(token, '/' + query)
   const queue = ['/', ...(who === 'user' ? ['/account'] : unlinked)].map((path) => `/ui${path}${query}`)
   const kinds = new Set(), visited = new Set(), faults = []
   for (const href of queue) {
