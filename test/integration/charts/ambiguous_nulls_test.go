@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// ambiguousNulls are the values on whose null the releases disagree, with the switches of testEmptyValues.
+// ambiguousNulls are the values on whose null the releases disagree, with the values of allFeatures.
 var ambiguousNulls = map[chart]string{
 	vault: `global.enabled server.enabled server.authDelegator.enabled server.dataStorage.enabled server.ha.disruptionBudget.enabled
 		server.podManagementPolicy server.peerUnseal.expirationSeconds server.tls.source server.serviceAccount.serviceDiscovery.enabled
@@ -35,6 +35,20 @@ func probeFields(probes ...string) (paths string) {
 	return paths
 }
 
+// allFeatures returns values that switch the chart's features on.
+func (c chart) allFeatures(t *testing.T) map[string]any {
+	if c == vault {
+		return withValue(parseValues(t, everything), []string{"server", "tls", "enabled"}, true)
+	}
+
+	return parseValues(t, `
+crds: {install: false} # they are long, and no other value changes them
+defaultVaultConnection: {enabled: true, address: "http://vault:8200"}
+defaultAuthMethod: {enabled: true, kubernetes: {role: app}}
+telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts: {enabled: true}}
+`)
+}
+
 // expectNullsRefused empties all paths of one depth together, because they cannot contain each other.
 func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths string) {
 	byDepth := map[int][]string{}
@@ -55,6 +69,13 @@ func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths strin
 				t.Errorf("an empty %s is not refused by name: %.500s", path, result)
 			}
 		}
+	}
+}
+
+func TestNullsRefused(t *testing.T) {
+	t.Parallel()
+	for c, paths := range ambiguousNulls {
+		expectNullsRefused(t, c, c.allFeatures(t), paths)
 	}
 }
 
@@ -147,4 +168,15 @@ func TestDevRootTokenMayBeEmptyString(t *testing.T) {
 		name: "no token", set: []string{"server.dev.enabled=true", "server.dev.devRootToken="}, file: "server-statefulset.yaml",
 		want: map[string]string{`.spec.template.spec.containers[0].env[?(@.name=="VAULT_DEV_ROOT_TOKEN_ID")].value`: ""},
 	}})
+}
+
+func TestNullKeepsTheRecommendedServices(t *testing.T) {
+	t.Parallel()
+	want := renderValues(t, vault, parseValues(t, "recommended: true"))
+	got := renderValues(t, vault, parseValues(t, `
+recommended: true
+server: {service: {enabled: null, active: {enabled: null}}, serviceAccount: {serviceDiscovery: {enabled: null}}}`))
+	if line, got, want := firstDifference(got, want); line > 0 {
+		t.Errorf("line %d is\n%s\nwant\n%s", line, got, want)
+	}
 }

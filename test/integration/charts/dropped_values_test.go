@@ -91,21 +91,33 @@ func (u *upgrader) limitRights(resources string) {
 	u.flags = []string{"--kube-as-user=deployer"}
 }
 
-func testDroppedValues(t *testing.T, cp *kubetest.ControlPlane) {
+// TestDangerousUpgradesAreRefused needs a real API server, because the charts compare the new values with the live objects.
+func TestDangerousUpgradesAreRefused(t *testing.T) {
+	t.Parallel()
+	cp := kubetest.New(t)
 	run := func(t *testing.T, h helmBinary, c chart, name string, test func(*upgrader)) {
-		t.Run(name, func(t *testing.T) {
-			r := release{cp, "vault-" + name + h.major(t), h}
-			test(&upgrader{release: r, t: t, chart: c})
-			r.mustHelm(t, "uninstall", "--no-hooks")
-		})
+		r := release{cp, "vault-" + name + h.major(t), h}
+		test(&upgrader{release: r, t: t, chart: c})
+		r.mustHelm(t, "uninstall", "--no-hooks")
 	}
 
 	// The versions differ in how they merge null and reused values.
-	withEachHelm(t, func(t *testing.T, h helmBinary) {
-		run(t, h, vault, "recommended", dropRecommended)
-		run(t, h, vault, "failed", reuseAfterFailure)
-		run(t, h, operatorChart, "operator", dropOperatorValues)
-	})
+	for _, scenario := range []struct {
+		name  string
+		chart chart
+		test  func(*upgrader)
+	}{
+		{"recommended", vault, dropRecommended},
+		{"failed", vault, reuseAfterFailure},
+		{"operator", operatorChart, dropOperatorValues},
+		{"trial", vault, upgradeToTrial},
+	} {
+		t.Run(scenario.name, func(t *testing.T) {
+			t.Parallel()
+			withEachHelm(t, func(t *testing.T, h helmBinary) { run(t, h, scenario.chart, scenario.name, scenario.test) })
+		})
+	}
+
 	for name, test := range map[string]func(*upgrader){
 		"quorum":   dropQuorum,
 		"seals":    dropSeals,
@@ -116,8 +128,16 @@ func testDroppedValues(t *testing.T, cp *kubetest.ControlPlane) {
 		"external": upgradeWithoutServers,
 		"subchart": addAsSubchart,
 	} {
-		run(t, helmBinary(helm), vault, name, test)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(t, helmBinary(helm), vault, name, test)
+		})
 	}
+
+	t.Run("takeover", func(t *testing.T) {
+		t.Parallel()
+		testTakeoverRefusals(t, cp)
+	})
 }
 
 func dropRecommended(u *upgrader) {
@@ -164,6 +184,18 @@ func dropOperatorValues(u *upgrader) {
 	u.refuses("drop serverTLSSecret=a/b", recommended)
 	u.refuses("drop recommended", "--set=serverTLSSecret=a/b,fullnameOverride=own")
 	u.applies(recommended, "--set=serverTLSSecret=")
+}
+
+// upgradeToTrial checks that a trial can become production, but not the reverse.
+func upgradeToTrial(u *upgrader) {
+	u.mustHelm(u.t, "install", vault.dir(), "--create-namespace", "--set=server.trial=true")
+	u.mustHelm(u.t, "upgrade", vault.dir(), reuse)
+	u.mustHelm(u.t, "upgrade", vault.dir(), "--set=server.trial=false")
+
+	_, err := u.helm(u.t, "upgrade", vault.dir(), "--set=server.trial=true")
+	if err == nil || !strings.Contains(err.Error(), "may be production") {
+		u.t.Errorf("an upgrade from production to a trial: %v", err)
+	}
 }
 
 func dropQuorum(u *upgrader) {

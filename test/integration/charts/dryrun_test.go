@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 package charts
 
@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -68,7 +67,6 @@ func TestDryRun(t *testing.T) {
 	t.Run("install", func(t *testing.T) {
 		withEachHelm(t, func(t *testing.T, h helmBinary) { testVaultReleases(t, release{cp, "vault", h}) })
 	})
-	t.Run("dropped values", func(t *testing.T) { testDroppedValues(t, cp) })
 	t.Run("server account", func(t *testing.T) { testServerAccount(t, cp, version.GitVersion) })
 	t.Run("injector", func(t *testing.T) { testInjector(t, cp) })
 }
@@ -80,15 +78,6 @@ func (c chart) setArguments(set, kubeVersion string) []string {
 		args = append(args, "--namespace", set)
 	}
 	return args
-}
-
-func read(t *testing.T, file string) string {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
 }
 
 // namespace is one with a level of Pod Security.

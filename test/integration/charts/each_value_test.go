@@ -1,10 +1,9 @@
-//go:build integration
+//go:build charts
 
 package charts
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -101,36 +100,6 @@ func checkOutcome(t *testing.T, path, outcome, before, after string, err error) 
 	}
 }
 
-// helmMessage is a rendering error without its command line, which contains the values.
-func helmMessage(err error) string {
-	_, message, _ := strings.Cut(err.Error(), "execution error")
-	return message
-}
-
-// isIgnored reports whether warnings name the value, or a section that contains it.
-func isIgnored(path, warnings string) bool {
-	for line := range strings.Lines(warnings) {
-		names, _, found := strings.Cut(line, ": ignored, because ")
-		for name := range strings.SplitSeq(names, ", ") {
-			if found && strings.HasPrefix(path+".", name+".") {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-var warningsDocument = regexp.MustCompile(`(?s)---\n# Source: \S+/warnings-configmap\.yaml\n.*?\n(---\n|$)`)
-
-// splitWarnings separates the chart's warnings from its other manifests.
-func splitWarnings(t *testing.T, rendered string) (manifests, warnings string) {
-	t.Helper()
-	for _, o := range objects(t, warningsDocument.FindString(rendered)) {
-		warnings = field(t, o, ".data.warnings")
-	}
-	return warningsDocument.ReplaceAllString(rendered, "$1"), warnings
-}
-
 // documentedValues returns the expected outcome of each documented value: work, warn or refuse.
 func documentedValues(t *testing.T, c chart) map[string]string {
 	outcomes := map[string]string{}
@@ -144,20 +113,6 @@ func documentedValues(t *testing.T, c chart) map[string]string {
 		}
 	}
 	return outcomes
-}
-
-// valuesFlags writes values files, and returns the flags that name them.
-func valuesFlags(t *testing.T, files ...string) (flags []string) {
-	t.Helper()
-	dir := t.TempDir()
-	for i, text := range files {
-		file := filepath.Join(dir, fmt.Sprintf("%d.yaml", i))
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		flags = append(flags, "--values", file)
-	}
-	return flags
 }
 
 // leaves calls each for every value that is not a map with keys.

@@ -3,8 +3,10 @@
 package charts
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -97,4 +99,67 @@ func testSchema(t *testing.T, c chart) {
 		}
 	}
 	walk("", values, schema)
+}
+
+// guardedDefaults are null in values.yaml, so that an upgrade can tell a dropped value from an explicit one.
+var guardedDefaults = map[chart]map[string]any{
+	vault: {
+		"recommended":               false,
+		"server.ha.replicas":        3.0,
+		"server.peerUnseal.enabled": false,
+		"server.seals":              []any{},
+		"server.tls.enabled":        false,
+	},
+	operatorChart: {"recommended": false, "serverTLSSecret": ""},
+}
+
+// defaults returns the values that apply if the user sets none.
+func (c chart) defaults(t *testing.T) map[string]any {
+	values := parseValues(t, read(t, filepath.Join(c.dir(), "values.yaml")))
+	for path, value := range guardedDefaults[c] {
+		values = withValue(values, strings.Split(path, "."), value)
+	}
+	return values
+}
+
+// Templates restore defaults from a copy of values.yaml. Each must do so first, because Helm promises no order among them.
+func TestTemplatesRestoreDefaults(t *testing.T) {
+	for c, prefix := range map[chart]string{vault: "vault", operatorChart: "vso"} {
+		values, copied := c.defaults(t), filepath.Join(c.dir(), "files", "defaults.yaml")
+		if *update {
+			text, err := yaml.Marshal(values)
+			if err == nil {
+				err = os.WriteFile(copied, append([]byte("# Generated from values.yaml by go test -tags integration ./test/integration/charts -update. Do not edit.\n"), text...), 0o644)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if !reflect.DeepEqual(parseValues(t, read(t, copied)), values) {
+			t.Errorf("%s differs from values.yaml: go test -tags integration ./test/integration/charts -update", copied)
+		}
+		first := `{{- include "` + prefix + `.defaults" . -}}`
+		err := filepath.WalkDir(filepath.Join(c.dir(), "templates"), func(file string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() && filepath.Ext(file) != ".tpl" && !strings.HasPrefix(read(t, file), first) {
+				t.Errorf("%s must begin with %s", file, first)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// Each chart must be complete without the other, so the operator's has a copy of the shared templates.
+func TestSharedTemplates(t *testing.T) {
+	shared, copied := read(t, filepath.Join(vault.dir(), "templates", "_shared.tpl")), filepath.Join(operatorChart.dir(), "templates", "_shared.tpl")
+	if *update {
+		if err := os.WriteFile(copied, []byte(shared), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if read(t, copied) != shared {
+		t.Errorf("%s differs from that of the chart vault: go test -tags integration ./test/integration/charts -update", copied)
+	}
 }

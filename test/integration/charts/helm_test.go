@@ -5,12 +5,12 @@ package charts
 import (
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/former"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 // helmBinary is the path of a helm.
@@ -56,29 +56,32 @@ func (c chart) released(t *testing.T, commit string) string {
 	return filepath.Join(dir, "charts", string(c))
 }
 
-// TestHelm4RendersTheSame matters for Argo CD too, which renders with either version. The versions treat null values differently.
-func TestHelm4RendersTheSame(t *testing.T) {
-	t.Parallel()
-	h := helmBinary(conda.Helm4(t))
-	compare := func(c chart, args ...string) {
-		want, err := c.template(t, args...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, err := h.run(t, append([]string{"template"}, c.arguments(args)...)...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		// objects cuts the line break before a separator, which may belong to a block scalar. Helm 4 prints a blank line there.
-		if !reflect.DeepEqual(objects(t, got), objects(t, strings.ReplaceAll(want, "\n---", "\n\n---"))) {
-			t.Errorf("Helm 4 renders other objects for %s %v", c, args)
-		}
+// release is a Helm release in a namespace of the same name.
+type release struct {
+	cp     *kubetest.ControlPlane
+	name   string
+	binary helmBinary
+}
+
+func (r release) helm(t *testing.T, command string, args ...string) (string, error) {
+	t.Helper()
+	return r.binary.run(t, append([]string{command, r.name, "--kubeconfig", r.cp.Kubeconfig, "--namespace", r.name}, args...)...)
+}
+
+func (r release) mustHelm(t *testing.T, command string, args ...string) string {
+	t.Helper()
+	out, err := r.helm(t, command, args...)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, c := range []chart{vault, operatorChart} {
-		for _, set := range c.sets(t) {
-			compare(c, "--values", c.path(set, "values.yaml"))
-		}
+	return out
+}
+
+func (r release) kubectl(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := r.cp.Kubectl(t.Context(), append([]string{"--namespace", r.name}, args...)...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("kubectl %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
-	compare(vault, "--set", raftValues+",server.ha.replicas=null,server.affinity=null,server.dataStorage=null")
-	compare(operatorChart, "--set", "controller.replicas=null,controller.manager.resources.limits=null")
+	return string(out)
 }

@@ -1,10 +1,8 @@
-//go:build integration
+//go:build charts
 
 package charts
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -110,17 +108,4 @@ func TestVaultImages(t *testing.T) {
 			file: injector, want: map[string]string{image: "example.com/mine:1.2.3"},
 		},
 	})
-}
-
-// Each chart must be complete without the other, so the operator's has a copy of the shared templates.
-func TestSharedTemplates(t *testing.T) {
-	shared, copied := read(t, filepath.Join(vault.dir(), "templates", "_shared.tpl")), filepath.Join(operatorChart.dir(), "templates", "_shared.tpl")
-	if *update {
-		if err := os.WriteFile(copied, []byte(shared), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if read(t, copied) != shared {
-		t.Errorf("%s differs from that of the chart vault: go test -tags integration ./test/integration/charts -update", copied)
-	}
 }

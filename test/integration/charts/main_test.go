@@ -5,6 +5,9 @@
 //
 // A chart's value sets are folders of testdata, as testdata/vault/dev: values.yaml is what a user would write, and golden.yaml what comes of it.
 // A new folder there is a new set, and is rendered, linted and applied (dry) without a line of Go. `go test -tags integration ./test/integration/charts -update` writes the golden files.
+//
+// Files with the build tag integration have the shared helpers and the tests that CI always runs: the refusals of dangerous values
+// and upgrades, and the generated files. The other files have the tag charts, and make test-charts runs them.
 package charts
 
 import (
@@ -242,4 +245,19 @@ func matches(got, want string) bool {
 		return strings.HasSuffix(got, middle)
 	}
 	return got == want
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// helmMessage is a rendering error without its command line, which contains the values.
+func helmMessage(err error) string {
+	_, message, _ := strings.Cut(err.Error(), "execution error")
+	return message
 }

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 package charts
 
@@ -8,8 +8,6 @@ import (
 
 	"sigs.k8s.io/yaml"
 )
-
-const configFile = "server-config-configmap.yaml"
 
 // hcl is the path of the configuration.
 const hcl = `.data.extraconfig-from-values\.hcl`

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 package charts
 
@@ -17,7 +17,6 @@ func testVaultReleases(t *testing.T, r release) {
 	t.Run("peer unseal", func(t *testing.T) { testUpdateStrategy(t, r) })
 	t.Run("egress", func(t *testing.T) { testEgressUpgrade(t, r) })
 	t.Run("scale", func(t *testing.T) { testScale(t, r) })
-	t.Run("trial", func(t *testing.T) { testTrialUpgrade(t, r) })
 	for _, commit := range releases {
 		t.Run("from "+commit, func(t *testing.T) {
 			r.mustHelm(t, "install", vault.released(t, commit), "--no-hooks", "--set", upgradedValues)
@@ -34,15 +33,6 @@ func testVaultReleases(t *testing.T, r release) {
 			r.mustHelm(t, "uninstall")
 		})
 	}
-}
-
-func (r release) kubectl(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := r.cp.Kubectl(t.Context(), append([]string{"--namespace", r.name}, args...)...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("kubectl %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return string(out)
 }
 
 // wantStatefulSet checks a field of the release's StatefulSet.
@@ -73,19 +63,6 @@ func testUpdateStrategy(t *testing.T, r release) {
 	r.wantStatefulSet(t, "an upgrade", strategy, "RollingUpdate")
 	r.mustHelm(t, "rollback", "1")
 	r.wantStatefulSet(t, "a rollback to the install", strategy, "OnDelete")
-	r.mustHelm(t, "uninstall")
-}
-
-// testTrialUpgrade checks that a trial can become production, but not the reverse.
-func testTrialUpgrade(t *testing.T, r release) {
-	r.mustHelm(t, "install", vault.dir(), "--set", "server.trial=true")
-	r.mustHelm(t, "upgrade", vault.dir(), "--reuse-values")
-	r.mustHelm(t, "upgrade", vault.dir(), "--set", "server.trial=false")
-
-	_, err := r.helm(t, "upgrade", vault.dir(), "--set", "server.trial=true")
-	if err == nil || !strings.Contains(err.Error(), "may be production") {
-		t.Errorf("an upgrade from production to a trial: %v", err)
-	}
 	r.mustHelm(t, "uninstall")
 }
 

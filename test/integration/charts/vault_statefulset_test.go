@@ -1,32 +1,12 @@
-//go:build integration
+//go:build charts
 
 package charts
 
 import "testing"
 
-// Paths of the pod and the server's container.
-const (
-	pod       = ".spec.template.spec"
-	container = pod + ".containers[0]"
-)
-
 func env(name string) string { return container + ".env[?(@.name=='" + name + "')].value" }
 func mount(name string) string {
 	return container + ".volumeMounts[?(@.name=='" + name + "')].mountPath"
-}
-
-var (
-	ha   = []string{"server.ha.enabled=true", `server.ha.config=storage "inmem" {}`} // without Raft
-	raft = []string{"server.ha.enabled=true", "server.ha.raft.enabled=true"}
-	dev  = []string{"server.dev.enabled=true"}
-)
-
-func with(base []string, more ...string) []string {
-	return append(append([]string{}, base...), more...)
-}
-
-func statefulSet(name string, set []string, want map[string]string) behaviour {
-	return behaviour{name: name, set: set, file: "server-statefulset.yaml", want: want}
 }
 
 // TestVaultModes: what is rendered at all.

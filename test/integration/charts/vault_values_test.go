@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 package charts
 
@@ -6,27 +6,6 @@ import (
 	"strings"
 	"testing"
 )
-
-// everything switches on what most values belong to.
-const everything = `
-server:
-  ha: {enabled: true, raft: {enabled: true}}
-  ingress: {enabled: true}
-  httproute: {enabled: true}
-  networkPolicy: {enabled: true}
-  livenessProbe: {enabled: true}
-  auditStorage: {enabled: true}
-  service: {type: LoadBalancer, active: {type: NodePort}, standby: {type: NodePort}}
-  serviceAccount: {createSecret: true}
-  peerUnseal: {enabled: true}
-  statefulSet: {annotations: {a: b}}
-csi: {enabled: true, driver: {enabled: true}}
-injector: {enabled: true}
-ui: {enabled: true, serviceType: LoadBalancer}
-serverTelemetry:
-  serviceMonitor: {enabled: true}
-  prometheusRules: {enabled: true, rules: [{alert: a}]}
-`
 
 // TestVaultValues sets each value of this chart and of HashiCorp's.
 func TestVaultValues(t *testing.T) {

@@ -5,6 +5,7 @@ package charts
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -121,4 +122,28 @@ func TestWarningsInParentChart(t *testing.T) {
 	if _, warnings := splitWarnings(t, rendered); err != nil || strings.Count(rendered, "ignored, because") != 1 || !strings.HasPrefix(warnings, "server.replicas: ignored") {
 		t.Errorf("want one warning, about server.replicas. Got the error %v and the warnings %q", err, warnings)
 	}
+}
+
+// isIgnored reports whether warnings name the value, or a section that contains it.
+func isIgnored(path, warnings string) bool {
+	for line := range strings.Lines(warnings) {
+		names, _, found := strings.Cut(line, ": ignored, because ")
+		for name := range strings.SplitSeq(names, ", ") {
+			if found && strings.HasPrefix(path+".", name+".") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+var warningsDocument = regexp.MustCompile(`(?s)---\n# Source: \S+/warnings-configmap\.yaml\n.*?\n(---\n|$)`)
+
+// splitWarnings separates the chart's warnings from its other manifests.
+func splitWarnings(t *testing.T, rendered string) (manifests, warnings string) {
+	t.Helper()
+	for _, o := range objects(t, warningsDocument.FindString(rendered)) {
+		warnings = field(t, o, ".data.warnings")
+	}
+	return warningsDocument.ReplaceAllString(rendered, "$1"), warnings
 }
