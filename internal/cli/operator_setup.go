@@ -156,7 +156,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 		if fewReplicas && report.Status == doctor.Warning { // the warning about too few replicas is permanent
 			return nil
 		}
-		if onlyBucketLocationRemains(report) {
+		if onlyOwnerCanFix(report, fewReplicas) {
 			return nil
 		}
 		return doctorExitError(report) // an error makes await check again

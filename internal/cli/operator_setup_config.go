@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -126,12 +127,17 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 	return nil
 }
 
-// onlyBucketLocationRemains reports whether waiting is useless, because the owner must confirm or move the bucket.
-func onlyBucketLocationRemains(report doctor.Report) bool {
+// onlyOwnerCanFix reports whether waiting is useless: the owner must confirm or move the bucket, free a disk, or add replicas.
+func onlyOwnerCanFix(report doctor.Report, fewReplicas bool) bool {
+	permanent := []string{"backup_location_unconfirmed", "backup_missing", "disk_space"}
+	if fewReplicas {
+		permanent = append(permanent, "too_few_nodes")
+	}
+
 	found := false
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
-			if f.Code != "backup_location_unconfirmed" && f.Code != "backup_missing" {
+			if !slices.Contains(permanent, f.Code) {
 				return false
 			}
 			found = true

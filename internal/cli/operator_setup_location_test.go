@@ -7,19 +7,26 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 )
 
-func TestSetupDoesNotWaitForTheBucketLocation(t *testing.T) {
-	for codes, want := range map[string]bool{
-		"backup_location_unconfirmed":               true,
-		"backup_missing":                            true,
-		"backup_missing backup_not_rehearsed":       false,
-		"backup_location_unconfirmed too_few_nodes": false,
+func TestSetupDoesNotWaitForTheOwner(t *testing.T) {
+	for _, test := range []struct {
+		codes       string
+		fewReplicas bool
+		want        bool
+	}{
+		{"backup_location_unconfirmed", false, true},
+		{"backup_missing", false, true},
+		{"disk_space", false, true},
+		{"disk_space too_few_nodes", true, true},
+		{"disk_space too_few_nodes", false, false},
+		{"backup_missing backup_not_rehearsed", false, false},
+		{"backup_location_unconfirmed too_few_nodes", false, false},
 	} {
 		var report doctor.Report
-		for _, code := range strings.Fields(codes) {
+		for _, code := range strings.Fields(test.codes) {
 			report.Checks = append(report.Checks, doctor.Check{Status: doctor.Warning, Findings: []doctor.Finding{{Code: code}}})
 		}
-		if onlyBucketLocationRemains(report) != want {
-			t.Errorf("%s: want %t", codes, want)
+		if got := onlyOwnerCanFix(report, test.fewReplicas); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
 		}
 	}
 }
