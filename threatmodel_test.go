@@ -148,11 +148,47 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 	})
 }
 
+// serverPackages returns the directories of internal/server and of all our packages that it imports, directly or not.
+func serverPackages(t *testing.T) map[string]bool {
+	t.Helper()
+	units, err := readUnits(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	imports := map[string][]string{}
+	for _, u := range units {
+		imports[u.dir] = u.imports
+	}
+
+	found := map[string]bool{}
+	var visit func(dir string)
+	visit = func(dir string) {
+		if found[dir] {
+			return
+		}
+		found[dir] = true
+		for _, imported := range imports[dir] {
+			if own, ok := strings.CutPrefix(imported, module); ok {
+				visit(own)
+			}
+		}
+	}
+	visit("internal/server")
+	visit("internal/server/diagnose") // only the CLI imports it
+	return found
+}
+
 // The server starts no process but the configured plugins, which only internal/pluginhost runs. The agent and the command line do, so they are not checked.
 func TestServerRunsNoOtherProgram(t *testing.T) {
-	server := regexp.MustCompile(`^(auth|engine|settings|ui|usertext|internal/(beat|cluster|core|kube|observe|request|server|storage))/`)
+	server := serverPackages(t)
+	if !server["internal/pluginhost"] {
+		t.Fatalf("the server's imports do not lead to pluginhost: %v", server)
+	}
+	delete(server, "internal/pluginhost")
+
 	goFiles(t, func(path string, file *ast.File) {
-		if !server.MatchString(filepath.ToSlash(path)) || strings.HasSuffix(path, "_test.go") {
+		if !server[filepath.ToSlash(filepath.Dir(path))] || strings.HasSuffix(path, "_test.go") {
 			return
 		}
 		ast.Inspect(file, func(n ast.Node) bool {
