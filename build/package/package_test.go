@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 package main
 
@@ -71,7 +71,7 @@ func only(t *testing.T, dir, pattern string) string {
 	return files[0]
 }
 
-// testInstallation installs a package with the former release's program, and then upgrades to the one at path.
+// testInstallation installs a package with the newest release's binary, and then upgrades to the one at path.
 func testInstallation(t *testing.T, path string) {
 	if os.Getuid() != 0 {
 		t.Fatal("installing packages needs root")
@@ -93,7 +93,7 @@ func testInstallation(t *testing.T, path string) {
 	}
 }
 
-// formerPackage is a package of the former release's program. It is kept until a file of this folder changes: compressing it takes seconds.
+// formerPackage is a package of the newest release's binary. It is cached until a file in this directory changes: compressing it takes seconds.
 func formerPackage(t *testing.T, kind string) string {
 	t.Helper()
 	sum := sha256.New()
@@ -110,7 +110,7 @@ func formerPackage(t *testing.T, kind string) string {
 	}
 	return former.Keep(t, fmt.Sprintf("%x.%s", sum.Sum(nil)[:6], kind), func() string {
 		dir := t.TempDir()
-		pack(t, options{version: "0.1.0", out: dir}, former.Program(t), kind)
+		pack(t, options{version: "0.1.0", out: dir}, former.Release(t, former.Newest), kind)
 		return only(t, dir, "*."+kind)
 	})
 }

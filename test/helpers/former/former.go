@@ -1,4 +1,4 @@
-// Package former has the release before this one, for tests that come from it or go back to it.
+// Package former builds earlier releases from the git history, for tests that upgrade from them or go back to them.
 package former
 
 import (
@@ -11,15 +11,6 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/filelock"
 )
-
-// release is its commit.
-const release = "e0fdd71"
-
-// Program is the server program of that release, built from the history.
-func Program(t testing.TB) string {
-	t.Helper()
-	return Release(t, release)
-}
 
 // Release returns the server binary of a released commit.
 func Release(t testing.TB, commit string) string {
@@ -41,10 +32,11 @@ func useCurrentRaft(t testing.TB, root, sources string) {
 	command(t, sources, "go", append([]string{"mod", "edit"}, strings.Fields(flags)...)...)
 }
 
-// Keep is the file name, where the tests keep other programs. Once, it is copied from what build returns. It replaces others with its extension.
+// Keep returns the path of a cached file that derives from the newest release. If the file is missing, Keep copies it from
+// the path that build returns, and removes the other files with its extension.
 func Keep(t testing.TB, name string, build func() (path string)) string {
 	t.Helper()
-	return keep(t, release, name, build)
+	return keep(t, Newest, name, build)
 }
 
 func keep(t testing.TB, commit, name string, build func() (path string)) string {

@@ -9,8 +9,16 @@ import (
 
 // Releases returns the commits of all releases, oldest first.
 func Releases() []string {
-	return []string{"e0fdd71", "8b17094", "96dfe09b", "b1d21557"}
+	return []string{"e0fdd71", "8b17094", "96dfe09b", "b1d21557", "c61b628d"}
 }
+
+var (
+	// First is the oldest release. Tests use it for a member that lacks later features.
+	First = Releases()[0]
+
+	// Newest is the release that users upgrade from and roll back to.
+	Newest = Releases()[len(Releases())-1]
+)
 
 // Sources extracts a release from the git history into a temporary directory, ready for go build -mod=mod.
 func Sources(t testing.TB, commit string) string {

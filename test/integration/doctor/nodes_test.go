@@ -47,7 +47,7 @@ func TestLostNodes(t *testing.T) {
 
 func TestNodeOfEarlierRelease(t *testing.T) {
 	t.Parallel()
-	old := former.Program(t)
+	old := former.Release(t, former.First)
 	s := start(t, cluster.Options{Nodes: 3, Wrap: func(i int, command []string) []string {
 		if i == 2 {
 			return append([]string{old}, command[1:]...)

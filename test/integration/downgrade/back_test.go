@@ -1,6 +1,6 @@
 //go:build integration
 
-// Package downgrade_test runs the release e0fdd71 beside and after the current server. It builds that release from the history.
+// Package downgrade_test runs earlier releases beside and after the current server. It builds them from the history.
 package downgrade_test
 
 import (
@@ -17,10 +17,9 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
-// Who has upgraded can go back: the former release opens what this one stored, and this one what
-// the former added.
+// An owner can roll back: the newest and the first release open this version's data, and this version opens what they added.
 func TestWayBack(t *testing.T) {
-	old, program := former.Program(t), ""
+	program := ""
 	c := cluster.NewWith(t, cluster.Options{Wrap: func(_ int, command []string) []string {
 		if program != "" {
 			command[0] = program
@@ -75,12 +74,16 @@ func TestWayBack(t *testing.T) {
 			t.Errorf("a secret has %d bytes", len(got))
 		}
 	}
-	runs(old)
-	check()
-	vault("kv", "put", "kv/old", "v=1")
-	runs("")
-	check()
-	if got := vault("kv", "get", "-field=v", "kv/old"); got != "1" {
-		t.Errorf("what the former release wrote reads %q", got)
+
+	for _, release := range []string{former.Newest, former.First} {
+		runs(former.Release(t, release))
+		check()
+		vault("kv", "put", "kv/old", "by="+release)
+
+		runs("")
+		check()
+		if got := vault("kv", "get", "-field=by", "kv/old"); got != release {
+			t.Errorf("the secret that %s wrote is %q", release, got)
+		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// A member of the previous release applies markers, is not called equal or different, and is compared after its upgrade.
+// A member of a release without comparisons applies markers, is not called equal or different, and is compared after its upgrade.
 func TestComparisonBesideAnOldMember(t *testing.T) {
 	t.Parallel()
 	binary, upgraded := former.Release(t, "b1d21557"), false

@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// A member of the previous release keeps no history. The report says so, and still has its replication lag.
+// A member of the first release keeps no history. The report says so, and still has its replication lag.
 func TestHistoryNamesAnOldMember(t *testing.T) {
 	t.Parallel()
-	old := former.Program(t)
+	old := former.Release(t, former.First)
 	c := cluster.NewWith(t, cluster.Options{Nodes: 2, Patience: 5, Wrap: func(i int, command []string) []string {
 		if i == 1 {
 			command[0] = old

@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// A member of the previous release could not read several seals, so the change waits for its upgrade.
+// A member of the first release could not read several seals, so the change waits for its upgrade.
 func TestChangeOfSealsWaitsForAnOldMember(t *testing.T) {
 	t.Parallel()
-	old := former.Program(t)
+	old := former.Release(t, former.First)
 	c := cluster.NewWith(t, cluster.Options{Nodes: 2, Patience: 5, Wrap: func(i int, command []string) []string {
 		if i == 1 {
 			command[0] = old

@@ -57,7 +57,6 @@ func canDrill(o *owner) bool {
 func runDrill(o *owner, d drill, original *machine) {
 	o.logf("    %+v", d)
 	prepareDrill(o)
-	o.drilled = o.drilled || !d.Trial
 
 	m, has := startDrill(o, d, original)
 	mayBlock := d.Changes || d.Source == pendingClone

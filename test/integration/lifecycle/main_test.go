@@ -93,7 +93,7 @@ var scenarios = []string{
 
 func TestLifecycle(t *testing.T) {
 	binary, total := serverBinary(t), &tally{}
-	former.Release(t, lastRelease) // concurrent runs would each build it
+	former.Release(t, former.Newest) // concurrent runs would each build it
 
 	runSeed := func(seed int) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, binary, plans().Example(seed), total) })

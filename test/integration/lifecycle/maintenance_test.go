@@ -10,9 +10,6 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
-// lastRelease is the commit that owners upgrade from.
-const lastRelease = "b1d21557"
-
 // stepDown returns when another node is active, if there is one.
 func stepDown(o *owner, _ *choice) {
 	old := o.active
@@ -97,12 +94,8 @@ func downgradeAndUpgrade(o *owner, c *choice) {
 		nodes = nodes[:1+c.of(len(nodes))]
 	}
 
-	if o.drilled {
-		recordFork(o) // that release takes an unchanged copy for a rival
-	}
-
 	o.logf("    downgrade %v", nodes)
-	installBinary(o, former.Release(o.t, lastRelease), nodes)
+	installBinary(o, former.Release(o.t, former.Newest), nodes)
 	if election {
 		stepDown(o, nil)
 	}

@@ -58,7 +58,6 @@ type owner struct {
 
 	installation int             // number of times that all disks were replaced or reverted, or got a drill's data
 	copiedAt     int             // index in history of the contents that the last restored or reverted disks began with
-	drilled      bool            // a drill may have stored snapshots
 	retired      map[string]bool // writers whose cluster was stopped or restored
 
 	client        client

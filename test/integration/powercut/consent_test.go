@@ -66,10 +66,10 @@ func (s *site) rekey(m *machine) {
 	s.shares = rekey.Keys[:2]
 }
 
-// A running server of the previous release can be given a snapshot with several seals. Its rekey must keep their copies.
+// A running server of the first release can be given a snapshot with several seals. Its rekey must keep their copies.
 func TestRekeyByThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	released := former.Program(t)
+	released := former.Release(t, former.First)
 	static := func(*machine) string {
 		return fmt.Sprintf("seal \"static\" {\n  current_key_id = \"1\"\n  current_key = %q\n}\n", strings.Repeat("ab", 32))
 	}
@@ -115,7 +115,7 @@ func TestRekeyByThePreviousRelease(t *testing.T) {
 
 func TestReleasedShamirClusterAddsTPM(t *testing.T) {
 	t.Parallel()
-	released := former.Program(t)
+	released := former.Release(t, former.First)
 	s := newSite(t, 3, sharesOnly)
 	all := s.machines
 	run := func(binary string) {

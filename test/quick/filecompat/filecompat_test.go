@@ -61,11 +61,6 @@ func (s scenario) releases() []string {
 	return all[slices.Index(all, s.since):]
 }
 
-func latestRelease() string {
-	all := former.Releases()
-	return all[len(all)-1]
-}
-
 // observe runs the scenario with the binaries in binDir, and returns its facts, sorted.
 func (s scenario) observe(t *testing.T, binDir string, expected []string) []string {
 	r := &run{T: t, binDir: binDir, dir: t.TempDir(), expected: expected}
@@ -89,7 +84,7 @@ func TestFilesOfReleases(t *testing.T) {
 			}
 
 			recorded := s.load(t)
-			s.compare(t, recorded, s.observe(t, binDir, recorded[latestRelease()]))
+			s.compare(t, recorded, s.observe(t, binDir, recorded[former.Newest]))
 		})
 	}
 }
@@ -120,7 +115,7 @@ func (s scenario) compare(t *testing.T, recorded map[string][]string, current []
 	}
 
 	if t.Failed() {
-		latest := latestRelease()
+		latest := former.Newest
 		t.Logf("new since %s:\n%s", latest, strings.Join(jsonshape.Lost(withoutImplied(current), recorded[latest]), "\n"))
 	}
 }

@@ -78,6 +78,9 @@ func (r *release) useAddition(t *testing.T, title string) string {
 		return vault("kv", "get", "-namespace=n300", "-field=n", "kv/last")
 	case "chosen token":
 		return r.vault(t, "chosen-token", "read", "-field=a", "cubbyhole/mine")
+
+	case "moved secret":
+		return vault("kv", "get", "-format=env", "secret/prod/shop")
 	}
 
 	t.Fatalf("nothing checks the section %q: add it to useAddition", title)

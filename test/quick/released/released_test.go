@@ -1,7 +1,7 @@
 // Package released_test opens the data of released versions with today's server, and compares its responses with
 // those of the release. testdata has a directory for each release, which contains:
 //
-//   - data.tgz: the Raft directory of one node. That of b1d21557 was killed, so its 300 namespaces are still a log
+//   - data.tgz: the Raft directory of one node. From b1d21557 on, the node was killed, so its 300 namespaces are still a log
 //   - init.json: its unseal keys and root token
 //   - seal.hcl, if it had an auto seal: that part of its configuration
 //   - vars.sh: tokens and IDs that clients were given
@@ -52,6 +52,7 @@ var storedAt = map[string]time.Time{
 	"8b17094":  time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC),
 	"96dfe09b": time.Date(2026, 12, 29, 9, 52, 0, 0, time.UTC),
 	"b1d21557": time.Date(2026, 12, 31, 8, 14, 0, 0, time.UTC),
+	"c61b628d": time.Date(2027, 1, 3, 3, 10, 0, 0, time.UTC),
 }
 
 const (

@@ -52,9 +52,17 @@ func TestScheduledBackupsOfB1d21557(t *testing.T) {
 	}
 }
 
-// The backup of b1d21557's data is listed, verified and restored.
-func TestBackupOfB1d21557(t *testing.T) {
-	r := load(t, "b1d21557")
+// The scheduled backup of a release's data is listed, verified and restored.
+func TestBackupsOfReleases(t *testing.T) {
+	for commit, records := range map[string]string{"b1d21557": "1364 records", "c61b628d": "9999 records"} {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			testBackup(t, load(t, commit), records)
+		})
+	}
+}
+
+func testBackup(t *testing.T, r *release, records string) {
 	dir := t.TempDir()
 	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
 		t.Fatal(err)
@@ -72,7 +80,7 @@ func TestBackupOfB1d21557(t *testing.T) {
 		}
 
 		report := r.verifyFile(t, listing.Selected)
-		if !strings.Contains(report, "1364 records") || !strings.Contains(report, "n300/kv/") {
+		if !strings.Contains(report, records) || !strings.Contains(report, "n300/kv/") {
 			t.Errorf("the report lacks records or the last namespace:\n%s", report)
 		}
 
