@@ -19,6 +19,16 @@ const broughtNamespace = "brought"
 
 // testBroughtManifests runs such manifests against a real server. Its parts restart the operator, so they take turns.
 func testBroughtManifests(t *testing.T, p *plane) {
+	w, r := newBroughtWorld(t, p)
+	t.Run("TLS keys", func(t *testing.T) { testTLSKeys(t, w, r) })
+	t.Run("htpasswd", func(t *testing.T) { testHtpasswdIsStable(t, w, r) })
+	t.Run("shared connection", func(t *testing.T) { testSharedConnection(t, w) })
+	t.Run("old finalizers", func(t *testing.T) { testOldFinalizers(t, w) })
+	w.testNothingIsTold(t)
+}
+
+// newBroughtWorld starts an operator for broughtNamespace, and a real server with a secret and a PKI role.
+func newBroughtWorld(t *testing.T, p *plane) (*world, *realServer) {
 	r := newRealServer(t, p)
 	w := prepareWorld(p, broughtNamespace, "brought-platform")
 	w.net.set(w.host, host{address: r.address})
@@ -36,13 +46,7 @@ path "sys/leases/revoke" { capabilities = ["update"] }`})
 	r.write(t, "secret/data/app", map[string]any{"data": map[string]any{"user": "anna", "password": canary + "1"}})
 	w.apply(t, resource("VaultConnection", broughtNamespace, "a", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", broughtNamespace, "a", "{vaultConnectionRef: a, kubernetes: {role: brought}}"))
-	runStaticRolesSubtest(t, w, r)
-	t.Run("TLS keys", func(t *testing.T) { testTLSKeys(t, w, r) })
-	t.Run("htpasswd", func(t *testing.T) { testHtpasswdIsStable(t, w, r) })
-	t.Run("shared connection", func(t *testing.T) { testSharedConnection(t, w) })
-	t.Run("old finalizers", func(t *testing.T) { testOldFinalizers(t, w) })
-	runOldFinalizersRevokeSubtest(t, w, r)
-	w.testNothingIsTold(t)
+	return w, r
 }
 
 // runPlugin runs kubectl strongroom in broughtNamespace, and returns its output with single spaces.

@@ -23,7 +23,8 @@ type configWorld struct {
 	server *realServer
 }
 
-func testConfigResources(t *testing.T, p *plane) {
+// newConfigWorld prepares the logins of the platform and the tenant. It does not start the operator.
+func newConfigWorld(t *testing.T, p *plane) configWorld {
 	w := configWorld{prepareWorld(p, platform, tenant), newRealServer(t, p)}
 	w.net.set(w.host, host{address: w.server.address})
 	for namespace, policy := range map[string]string{
@@ -36,6 +37,11 @@ func testConfigResources(t *testing.T, p *plane) {
 		w.server.write(t, "auth/kubernetes/role/"+namespace, map[string]any{"token_policies": namespace})
 		w.addLogin(t, namespace, "auth", "http://"+serverName)
 	}
+	return w
+}
+
+func testConfigResources(t *testing.T, p *plane) {
+	w := newConfigWorld(t, p)
 	w.begin(t)
 	t.Run("off by default", w.testOffByDefault)
 	t.Run("crash after the first write", w.testCrashAfterWrite)
@@ -49,7 +55,6 @@ func testConfigResources(t *testing.T, p *plane) {
 		} {
 			t.Run(name, func(t *testing.T) { t.Parallel(); run(t) })
 		}
-		runConfigServiceSubtests(t, w)
 	})
 	w.testNothingIsTold(t)
 }

@@ -15,8 +15,14 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// testRealEngines has the operator sync what our own engines issue: certificates, and users of a real PostgreSQL and MariaDB.
+// testRealEngines has the operator sync certificates from our own PKI engine.
 func testRealEngines(t *testing.T, p *plane) {
+	w, r := newEnginesWorld(t, p)
+	testRealPKI(t, w, r.root, r.writer(t))
+}
+
+// newEnginesWorld starts an operator for the namespace "engines", which may use the engines of a real server.
+func newEnginesWorld(t *testing.T, p *plane) (*world, *realServer) {
 	const namespace = "engines"
 	r := newRealServer(t, p)
 	w := prepareWorld(p, namespace)
@@ -34,8 +40,7 @@ path "ldap/static-cred/team/ada" { capabilities = ["read"] }
 path "sys/leases/revoke"  { capabilities = ["update"] }`})
 	w.apply(t, resource("VaultConnection", namespace, "server", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", namespace, "auth", "{vaultConnectionRef: server, kubernetes: {role: "+namespace+"}}"))
-	t.Run("pki", func(t *testing.T) { t.Parallel(); testRealPKI(t, w, r.root, r.writer(t)) })
-	runEngineServiceSubtests(t, w, r)
+	return w, r
 }
 
 // A certificate is issued, replaced while it is still good, and revoked with its resource.

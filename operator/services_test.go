@@ -1,4 +1,4 @@
-//go:build integration
+//go:build services
 
 package operator_test
 
@@ -8,27 +8,34 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
-// These subtests of TestWatchedNamespaces need PostgreSQL, MariaDB or OpenLDAP.
-// Call them only from subtests that UNTAGGED in the Makefile does not list, or CI never runs them.
+// TestServices is TestWatchedNamespaces for the parts that need PostgreSQL, MariaDB or OpenLDAP.
+func TestServices(t *testing.T) {
+	p := newPlane(t)
 
-func runEngineServiceSubtests(t *testing.T, w *world, r *realServer) {
-	t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
-	t.Run("mariadb", func(t *testing.T) { t.Parallel(); testRealMariaDB(t, w, r.writer(t)) })
-	t.Run("ldap", func(t *testing.T) { t.Parallel(); testLDAPRotation(t, w, r) })
-	t.Run("manual rotation", func(t *testing.T) { t.Parallel(); testManualRotation(t, w, r) })
-}
+	t.Run("engines", func(t *testing.T) {
+		t.Parallel()
+		w, r := newEnginesWorld(t, p)
+		t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
+		t.Run("mariadb", func(t *testing.T) { t.Parallel(); testRealMariaDB(t, w, r.writer(t)) })
+		t.Run("ldap", func(t *testing.T) { t.Parallel(); testLDAPRotation(t, w, r) })
+		t.Run("manual rotation", func(t *testing.T) { t.Parallel(); testManualRotation(t, w, r) })
+	})
 
-// runStaticRolesSubtest also mounts db, which stays until t ends.
-func runStaticRolesSubtest(t *testing.T, w *world, r *realServer) {
-	pg := pgtest.StaticRole(t, "db", r.writer(t))
-	t.Run("static roles", func(t *testing.T) { testStaticRolesRestartOnlyOnRotation(t, w, r, pg) })
-}
+	t.Run("manifests that users bring", func(t *testing.T) {
+		t.Parallel()
+		w, r := newBroughtWorld(t, p)
+		pg := pgtest.StaticRole(t, "db", r.writer(t))
+		t.Run("static roles", func(t *testing.T) { testStaticRolesRestartOnlyOnRotation(t, w, r, pg) })
+		t.Run("old finalizers revoke", func(t *testing.T) { testOldFinalizersRevoke(t, w, r) })
+		w.testNothingIsTold(t)
+	})
 
-// runOldFinalizersRevokeSubtest needs the mount from runStaticRolesSubtest.
-func runOldFinalizersRevokeSubtest(t *testing.T, w *world, r *realServer) {
-	t.Run("old finalizers revoke", func(t *testing.T) { testOldFinalizersRevoke(t, w, r) })
-}
-
-func runConfigServiceSubtests(t *testing.T, w configWorld) {
-	t.Run("the manual", func(t *testing.T) { t.Parallel(); w.testManual(t) })
+	t.Run("the manual", func(t *testing.T) {
+		t.Parallel()
+		w := newConfigWorld(t, p)
+		w.configs = true
+		w.begin(t)
+		w.testManual(t)
+		w.testNothingIsTold(t)
+	})
 }

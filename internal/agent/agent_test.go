@@ -191,7 +191,6 @@ func TestAgent(t *testing.T) {
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, w) })
 	}
-	runServiceSubtests(t, w)
 }
 
 func testFollows(t *testing.T, w *testEnv) {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build services
 
 package agent_test
 
@@ -11,7 +11,8 @@ import (
 )
 
 // The agent renders the new password after a manual rotation, even if the agent was not subscribed to events during the rotation.
-func testStaticRole(t *testing.T, w *testEnv) {
+func TestFileFollowsAStaticRole(t *testing.T) {
+	w := newTestEnv(t)
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})
 	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app,static"})
@@ -50,7 +51,8 @@ template {
 	rotate()
 }
 
-func testStaticLDAPRole(t *testing.T, w *testEnv) {
+func TestFileFollowsAStaticLDAPRole(t *testing.T) {
+	w := newTestEnv(t)
 	directory, dn := ldaptest.StaticRole(t, "ldap", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/ldap", map[string]any{"policy": `path "ldap/static-cred/team/ada" { capabilities = ["read"] }`})
 	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app,ldap"})

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 type params = map[string]any
@@ -65,6 +66,7 @@ func (s *fullServer) accessor(method string) string {
 
 // People whom an auth method's source keeps apart get different entities and groups, or are refused.
 func TestSimilarNamesStayApartInEveryAuthMethod(t *testing.T) {
+	race.SkipSlow(t)
 	s, sources := startFullServer(t), nameSources()
 	methods := []string{"token"}
 	for key, kind := range builtin() {

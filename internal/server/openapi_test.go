@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 const answersFile = "../../ui/answers.json"
@@ -227,6 +228,7 @@ func TestTypesOfTheUIAreCurrent(t *testing.T) {
 
 // The document is one that other tools can read.
 func TestOpenAPIDocumentIsValid(t *testing.T) {
+	race.SkipSlow(t)
 	doc, err := openapi3.NewLoader().LoadFromData(whole(t))
 	if err != nil {
 		t.Fatal(err)

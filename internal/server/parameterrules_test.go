@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // tokenWithRules returns a token that may do everything, subject to these parameter rules.
@@ -66,6 +68,7 @@ func (s *fullServer) sendEveryWay(o apiOperation, token string, params map[strin
 var takesToken = regexp.MustCompile(`/authorize$|^sys/internal/ui/mounts$`)
 
 func TestParameterRulesCoverEveryRoute(t *testing.T) {
+	race.SkipSlow(t)
 	s := startFullServer(t)
 	all, denied := s.operations(), map[string]any{}
 	for _, o := range all {

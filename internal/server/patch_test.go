@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // patchCase describes a route that accepts PATCH.
@@ -54,6 +56,7 @@ func (s *fullServer) patch(path, body string) {
 // On every route that accepts PATCH, null clears a field. If a field has a default, the result must be listed here, after a comparison
 // with Vault: null must not grant more than it does there. Only ttl, max_ttl and delete_version_after are cleared although Vault keeps them.
 func TestPatchNullClearsEveryField(t *testing.T) {
+	race.SkipSlow(t)
 	cleared := map[string]any{
 		"issuer_ref": "default", "cn_validations": []any{"email", "hostname"}, "key_usage": []any{}, "serial_number_source": "", "usage": "read-only", // as in Vault
 		"not_before_duration": 0.0, "enforce_hostnames": true, "require_cn": true, // stricter than Vault

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // allocatedBy returns the bytes that f allocates. It is a measure of cost that does not depend on the machine's speed.
@@ -20,6 +22,7 @@ func allocatedBy(f func()) int {
 
 // A cost that is quadratic in a value's length is thousands of times the size of these requests.
 func TestCostWithoutATokenIsLinear(t *testing.T) {
+	race.SkipSlow(t)
 	s := startFullServer(t)
 	s.createFixtures()
 	s.write("auth/approle/role/x", nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // recovering is the stock client of a server with every engine, and the snapshot that it has loaded.
@@ -246,6 +247,7 @@ func TestRecoverOfKV2LosesNoVersion(t *testing.T) {
 }
 
 func TestRecoverOfALargeHistoryIsOneCommit(t *testing.T) {
+	race.SkipSlow(t)
 	r := startRecovering(t)
 	for i := range 10 {
 		r.put("secret/data/big", fmt.Sprintf(`{"data":{"n":%d,"v":%q}}`, i+1, strings.Repeat("x", 1<<20-100)))
@@ -465,6 +467,7 @@ func TestOnlyThisClustersSnapshotsAreLoaded(t *testing.T) {
 
 // A request that names a snapshot is served from it, or refused. No route may ignore the snapshot, and none may join without a review.
 func TestSnapshotsOnEveryRoute(t *testing.T) {
+	race.SkipSlow(t)
 	r := startRecovering(t)
 	served := regexp.MustCompile(`^((kv|cubbyhole)/\{path\}|secret/(config|(data/|metadata/|subkeys/)?\{path\})|` +
 		`(sys/polic(y|ies/acl)|auth/(approle|kubernetes|jwt|oidc)/role|auth/cert/certs|auth/(userpass|ldap)/users|auth/ldap/groups|auth/github/map/(teams|users)|identity/oidc/role|` +

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // play sends one request a line: METHOD PATH [BODY] [| OPTION...]. The options are as=TOKEN, a status, +TEXT and -TEXT for what
@@ -169,6 +171,7 @@ var recreations = map[string]string{
 }
 
 func TestRecreatedItemsInheritNothing(t *testing.T) {
+	race.SkipSlow(t)
 	for name, script := range recreations {
 		t.Run(name, func(t *testing.T) { startFullServer(t).play(script) })
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 const vaultParametersFile = "testdata/vault-parameters.txt"
@@ -27,6 +28,7 @@ var narrowsAccess = regexp.MustCompile(`^(allowed|denied|disallowed|bound|requir
 
 // Every parameter that Vault has on one of our routes works, is refused by name, or was reviewed as harmless.
 func TestVaultParameters(t *testing.T) {
+	race.SkipSlow(t)
 	if *vaultOpenAPI != "" {
 		writeVaultParameters(t)
 	}
@@ -35,6 +37,7 @@ func TestVaultParameters(t *testing.T) {
 
 // The same applies to the parameters that OpenBao added.
 func TestOpenBaoParameters(t *testing.T) {
+	race.SkipSlow(t)
 	checkParameters(t, "testdata/openbao-parameters.txt", "testdata/openbao-harmless-parameters.txt", 80)
 }
 

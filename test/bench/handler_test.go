@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 package main
 
@@ -31,7 +31,7 @@ import (
 
 // handler is the whole server of one node in memory, below its sockets: what a profile of these benchmarks shows is the server's own.
 //
-//	go test -tags integration ./test/bench -run '^$' -bench KVRead -cpuprofile cpu.out
+//	go test -tags faults ./test/bench -run '^$' -bench KVRead -cpuprofile cpu.out
 func handler(b testing.TB) (h http.Handler, token, jwt string) {
 	n := node.New(node.Config{NodeID: "bench", StorageType: "inmem", Founding: founding.Options{RootToken: "root"}, Logger: hclog.NewNullLogger(),
 		Session: active.Config{Types: map[string]mount.Type{"kv": {Factory: kv.Factory}, "kubernetes": {Factory: kubernetes.Factory, Auth: true}},

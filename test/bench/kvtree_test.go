@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 package main
 
@@ -14,7 +14,7 @@ import (
 
 // BenchmarkKVTree reports the CPU time of the CLI and the server for 10,000 secrets, and its ratio to 1,000: 10 is linear.
 //
-//	go test -tags integration ./test/bench -run '^$' -bench KVTree -benchtime 1x
+//	go test -tags faults ./test/bench -run '^$' -bench KVTree -benchtime 1x
 func BenchmarkKVTree(b *testing.B) {
 	small := measureKVTree(b, 1000)
 	large := measureKVTree(b, 10000)

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 package main
 
@@ -29,7 +29,7 @@ type recoverCase struct {
 
 // BenchmarkRecover reports the CPU time for ten times the secrets, as a ratio: 10 is linear.
 //
-//	go test -tags integration ./test/bench -run '^$' -bench Recover -benchtime 1x
+//	go test -tags faults ./test/bench -run '^$' -bench Recover -benchtime 1x
 func BenchmarkRecover(b *testing.B) {
 	for _, c := range []recoverCase{
 		{name: "v1-flat", engine: "kv"},

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 func must[T any](value T, err error) T {
@@ -179,6 +180,7 @@ func liveHeap() uint64 {
 }
 
 func TestMemoryDoesNotGrowWithRecords(t *testing.T) {
+	race.SkipSlow(t)
 	s := newState(t)
 	for i := range 50_000 {
 		s.put(fmt.Sprintf("mount/u/s/%0100d", i), string(make([]byte, 100)))

@@ -162,7 +162,6 @@ func TestProvider(t *testing.T) {
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })
 	t.Run("versions", func(t *testing.T) { testVersions(t, w) })
 	t.Run("after a restore", func(t *testing.T) { testRestore(t, w) })
-	runServiceSubtests(t, w)
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
 

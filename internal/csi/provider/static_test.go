@@ -1,4 +1,4 @@
-//go:build integration
+//go:build services
 
 package provider
 
@@ -16,7 +16,8 @@ import (
 
 // After a static role is rotated manually, the provider's volumes get the new password at the next poll. Strongroom's own driver
 // updates its volumes when it receives the rotation event.
-func testStaticRole(t *testing.T, w *testEnv) {
+func TestVolumeFollowsAStaticRole(t *testing.T) {
+	w := newTestEnv(t)
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})
 	w.write(t, "auth/jwt/role/app", map[string]any{"role_type": "jwt", "token_policies": "app,static"})

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 var testSalt = []byte("a salt of thirty-two bytes, yes!")
@@ -191,6 +193,7 @@ func randomJSON(r *rand.Rand, deep int) any {
 // Whatever the JSON, no text of it is in a record, and the record holds exactly
 // what the model says.
 func TestLessonNoSecretInAnyRecord(t *testing.T) {
+	race.SkipSlow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
 		body := map[string]any{"data": randomJSON(r, 5), "plain": randomJSON(r, 2), "extra": randomJSON(r, 1)}

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // record is what the tests look at.
@@ -310,6 +311,7 @@ func TestPlainKeysAndHeaders(t *testing.T) {
 // marker and no token is in any record. (Names are not hashed: sys/capabilities
 // answers with the paths it was asked about as names.)
 func TestLessonNoSecretInTheAuditLog(t *testing.T) {
+	race.SkipSlow(t)
 	s, c := activetest.StartAudited(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	var value func(deep int) any

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // leaseKeys are all stored keys that belong to leases of secrets.
@@ -37,6 +38,7 @@ func TestShortenedRenewalWarnsWithoutIncrement(t *testing.T) {
 }
 
 func TestLeaseLife(t *testing.T) {
+	race.SkipSlow(t)
 	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		id, user := s.LeaseUser(s.Root, `{}`)
 		if !strings.HasPrefix(id, "db/creds/app/") || !slices.Equal(w.ExistingUsers(), []string{user}) {

@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 const day = 24 * time.Hour
@@ -385,6 +386,7 @@ func (p *heapProbe) Get(ctx context.Context, key string) (storage.Entry, error) 
 }
 
 func TestScanOf100000Secrets(t *testing.T) {
+	race.SkipSlow(t)
 	probe := &heapProbe{Store: activetest.NewLazy()}
 	withServer(t, probe, func(s server) {
 		s.write("secret/metadata/app/db", `{"custom_metadata":{"expires_at":"1999-01-01"}}`)

@@ -8,14 +8,13 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-// TestMain runs as many tests at once as atOnce says, unless -parallel says otherwise.
+// TestMain changes the defaults of -parallel and -run.
 func TestMain(m *testing.M) {
 	testenv.Reset()
-	flag.Parse()
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if !given {
-		_ = flag.Set("test.parallel", atOnce) // a number is never refused
+	for name, value := range map[string]string{"test.parallel": atOnce, "test.run": defaultRun} {
+		if err := flag.Set(name, value); err != nil {
+			panic(err)
+		}
 	}
 	os.Exit(m.Run())
 }

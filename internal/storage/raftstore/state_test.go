@@ -8,10 +8,13 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // Pebble counts its memtables as part of the cache. Once they have their full size, the cache must still hold what is read.
 func TestTheCacheHoldsWhatIsRead(t *testing.T) {
+	race.SkipSlow(t)
 	s, err := openState(vfs.NewMem(), "", "state", false, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)

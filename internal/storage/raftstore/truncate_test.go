@@ -16,11 +16,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // Random appends, truncations and restarts leave the log equal to a slice that got the same operations.
 // Large entries fill a segment, so many truncations directly follow the start of a rotation.
 func TestTruncationsMatchAModel(t *testing.T) {
+	race.SkipSlow(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a failing truncation retries until then
 	defer cancel()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // A snapshot that takes 100 seconds costs as much as one of 100 MB.
@@ -93,6 +94,7 @@ func TestChangeAfterQuietPeriodIgnoresTheBudget(t *testing.T) {
 }
 
 func TestDelayIsReportedWithoutFlapping(t *testing.T) {
+	race.SkipSlow(t)
 	planned(t, onChange, func(t *testing.T, _ string, c *fakeCluster, _ storage.Store, _ func() Status) {
 		c.slow(largeSnapshot)
 		c.changeFor(10 * time.Minute)
@@ -120,6 +122,7 @@ func TestDelayIsReportedWithoutFlapping(t *testing.T) {
 }
 
 func TestDoctorsFixesClearTheDelay(t *testing.T) {
+	race.SkipSlow(t)
 	now := time.Now()
 	st := Status{LastStart: now, LastEnd: now, LastSize: 96e6}
 	for range 10 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 func onChange(p *Plan) {
@@ -74,6 +75,7 @@ func TestChangeSurvivesRestart(t *testing.T) {
 }
 
 func TestBusyStoreBacksOff(t *testing.T) {
+	race.SkipSlow(t)
 	for takes, most := range map[time.Duration]int{0: 120, 30 * time.Second: 10} {
 		planned(t, func(p *Plan) { onChange(p); p.OnChange = time.Second }, func(t *testing.T, _ string, c *fakeCluster, _ storage.Store, _ func() Status) {
 			c.slow(takes)

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // cloneStore copies a store as a volume snapshot does: every key keeps its version.
@@ -174,6 +175,7 @@ type corruptSource struct{ *machine }
 func (corruptSource) CheckSnapshot(context.Context, io.Reader) error { return io.ErrUnexpectedEOF }
 
 func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
+	race.SkipSlow(t)
 	m := newModel(t)
 	c := m.production
 	writerID := c.h.Writer
@@ -216,6 +218,7 @@ func dropLedgers(ctx context.Context, store storage.Store) error {
 
 // After a revert, a restore gets production's newest snapshot. Otherwise it must refuse, and production must warn.
 func TestRandomReverts(t *testing.T) {
+	race.SkipSlow(t)
 	t.Parallel()
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

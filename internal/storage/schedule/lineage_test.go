@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // machine is a cluster in the model: a store, a Raft term and a clock.
@@ -167,6 +168,7 @@ func (m *model) act() (unambiguous bool) {
 
 // Whatever the order of events and the clocks, production never pauses, and a restore has what production backed up or is refused.
 func TestSelectionNeverLosesBackedUpWrites(t *testing.T) {
+	race.SkipSlow(t)
 	t.Parallel()
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

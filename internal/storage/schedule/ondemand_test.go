@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // A snapshot in flight may lack a write that precedes the request, so it does not count. Queued requests share the next one.
@@ -52,6 +53,7 @@ func TestSnapshotNowWhenInterrupted(t *testing.T) {
 }
 
 func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
+	race.SkipSlow(t)
 	planned(t, nil, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
 		time.Sleep(2*time.Hour + time.Minute)
 		next, history := c.report(t).Next, namesIn(t, dir)
@@ -84,6 +86,7 @@ func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
 
 // A store with room for retain+1 snapshots is enough. With room for one more, extra snapshots displace only each other.
 func TestExtraSnapshotsMakeRoom(t *testing.T) {
+	race.SkipSlow(t)
 	size := int64(len(archiveOf(snapshot.Meta{})))
 	for _, tc := range []struct{ retain, room int }{{1, 2}, {1, 3}, {3, 4}, {3, 5}} {
 		change := func(p *Plan) { p.Retain, p.LocalMaxSpace = tc.retain, int64(tc.room)*size+size/2 }
@@ -129,6 +132,7 @@ func (f *fakeCluster) extraSnapshot(t *testing.T) string {
 
 // Each node has its own directory, and the active node changes from A to B and back.
 func TestExtraSnapshotsAfterFailover(t *testing.T) {
+	race.SkipSlow(t)
 	planned(t, func(p *Plan) { p.Retain = 1 }, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, status func() Status) {
 		time.Sleep(time.Minute)
 		interval := status().LastURL

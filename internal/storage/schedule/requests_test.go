@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/helpers/race"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -110,6 +111,7 @@ func (c *monitoredCluster) newestKey() string {
 }
 
 func TestRequestsOfAnIdleDay(t *testing.T) {
+	race.SkipSlow(t)
 	monitor := newPingCounter(t)
 	monitored(t, func(t *testing.T, c *monitoredCluster) {
 		time.AfterFunc(time.Second/2, func() { monitor.expectDayOfPings(c) }) // between the polls
@@ -128,6 +130,7 @@ func TestRequestsOfAnIdleDay(t *testing.T) {
 }
 
 func TestRequestsWhileFailing(t *testing.T) {
+	race.SkipSlow(t)
 	inject := func(f s3test.Fault) func(*monitoredCluster) {
 		return func(c *monitoredCluster) { c.inject(f) }
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // shelf simulates a plan's storage: it holds the times of the snapshots that retention has kept.
@@ -51,6 +53,7 @@ func TestRetainAloneIsVaults(t *testing.T) {
 }
 
 func TestThinning(t *testing.T) {
+	race.SkipSlow(t)
 	s := shelf{}
 	onChange(&s.plan)
 	last := s.fill(monday.Add(-time.Minute), 5*time.Minute, 100*24*12) // ends on a Tuesday at 23:59

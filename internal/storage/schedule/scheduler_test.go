@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // fakeCluster is a cluster whose snapshots can be made to fail.
@@ -167,6 +168,7 @@ func namesIn(t *testing.T, dir string) []string {
 }
 
 func TestSchedule(t *testing.T) {
+	race.SkipSlow(t)
 	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
 		began := time.Now()
 		time.Sleep(2 * time.Second)
@@ -257,6 +259,7 @@ func TestScheduleSpace(t *testing.T) {
 
 // A snapshot that an earlier release wrote is listed and can be loaded, but is not the plan's to delete.
 func TestFilesOfEarlierReleases(t *testing.T) {
+	race.SkipSlow(t)
 	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
 		file := filepath.Join(dir, "nightly[1]-19990101T000000.000Z.snap")
 		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(file, archiveOf(snapshot.Meta{}), 0o600)); err != nil {

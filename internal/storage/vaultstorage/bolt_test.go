@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
 // updateBolt uses the bbolt library to write key-value pairs to a bucket. A nil value deletes its key.
@@ -46,6 +48,7 @@ func scanBolt(file []byte, start string) (map[string][]byte, error) {
 }
 
 func TestReadsWhatBboltWrites(t *testing.T) {
+	race.SkipSlow(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	key := func() string { return fmt.Sprintf("key/%d", random.IntN(5000)) }
 	for _, pageSize := range []int{1024, 4096, 16384, 65536} {

@@ -96,7 +96,7 @@ func (c *Cluster) start(ctx context.Context, dir string, nodes, etcdMembers int)
 	if err := c.ControlPlane.start(ctx, etcdMembers); err != nil {
 		return err
 	}
-	if c.volumes, err = startProvisioner(c.ControlPlane, c.slot.dir); err != nil {
+	if c.volumes, err = startProvisioner(c.ControlPlane, filepath.Join(c.dir, "volumes")); err != nil {
 		return err
 	}
 	if err := c.AddNodes(ctx, nodes); err != nil {

@@ -35,7 +35,7 @@ type node struct {
 func (c *Cluster) newNode(number int) (*node, error) {
 	name := fmt.Sprintf("node%d", number)
 	n := &node{name: name, number: number, disk: filepath.Join(c.slot.dir, name), group: filepath.Join(c.slot.group(), name)}
-	for _, dir := range []string{"", "kubelet", "containerd", "cni", "log", "sysctl", "volumes"} {
+	for _, dir := range []string{"", "kubelet", "containerd", "cni", "log", "sysctl"} {
 		if err := os.MkdirAll(filepath.Join(n.disk, dir), 0o755); err != nil {
 			return nil, err
 		}

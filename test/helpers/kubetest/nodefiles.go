@@ -79,7 +79,7 @@ clusterDNS: [$DNS]
 clusterDomain: cluster.local
 resolvConf: $DISK/resolv.conf
 makeIPTablesUtilChains: false
-evictionHard: {nodefs.available: 1%, imagefs.available: 1%, memory.available: 50Mi}
+evictionHard: {nodefs.available: 50Mi, imagefs.available: 50Mi, memory.available: 50Mi}
 imageGCHighThresholdPercent: 100
 healthzBindAddress: 127.0.0.1
 nodeStatusUpdateFrequency: 2s

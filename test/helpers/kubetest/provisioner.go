@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,13 +21,12 @@ const (
 	selectedNode  = "volume.kubernetes.io/selected-node"
 )
 
-// provisioner makes the volumes of the storage class: folders on the disk of the
-// node that the scheduler chose for the first pod of a claim. It deletes them,
-// with their data, when the claim is deleted.
+// provisioner creates the volumes of the storage class, and deletes each with its claim. A volume is a directory that is
+// bound to the node of the claim's first pod. It is among the test's files, so that TMPDIR decides how full its disk is.
 type provisioner struct {
 	api    string
 	client *http.Client // without a limit of time
-	disks  string       // folder of the nodes' disks
+	dir    string       // contains the volumes
 	log    *os.File
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -62,13 +60,13 @@ type volume struct {
 	Status struct{ Phase string }
 }
 
-func startProvisioner(cp *ControlPlane, disks string) (*provisioner, error) {
+func startProvisioner(cp *ControlPlane, dir string) (*provisioner, error) {
 	log, err := os.OpenFile(filepath.Join(cp.Logs, "provisioner.log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	p := &provisioner{api: cp.URL, client: &http.Client{Transport: cp.admin.Transport}, disks: disks, log: log, cancel: cancel}
+	p := &provisioner{api: cp.URL, client: &http.Client{Transport: cp.admin.Transport}, dir: dir, log: log, cancel: cancel}
 	p.done.Go(func() { watch(ctx, p, "/api/v1/persistentvolumeclaims", p.provision) })
 	p.done.Go(func() { watch(ctx, p, "/api/v1/persistentvolumes", p.reclaim) })
 	return p, nil
@@ -130,8 +128,8 @@ func (p *provisioner) provision(ctx context.Context, c claim) error {
 		return nil
 	}
 	name := "pvc-" + c.Metadata.UID
-	dir := filepath.Join(p.disks, filepath.Base(node), "volumes", name)
-	if err := os.Mkdir(dir, 0o777); err != nil && !errors.Is(err, os.ErrExist) {
+	dir := filepath.Join(p.dir, name)
+	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
 	}
 	if err := os.Chmod(dir, 0o777); err != nil { // whatever the umask; pods without fsGroup write too

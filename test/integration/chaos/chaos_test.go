@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 // Package chaos breaks a cluster in every way it can while clients are at work, and checks that no client was told a lie: whatever was
 // acknowledged is there, on every node, in an order that all clients could have seen; a revoked token works nowhere. The servers are real

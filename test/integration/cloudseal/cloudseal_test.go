@@ -1,4 +1,4 @@
-//go:build integration
+//go:build services
 
 // Package cloudseal_test runs real servers under the gcpckms and azurekeyvault seals, against the stand-ins of test/helpers/cloudtest.
 //

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build clients
 
 // Package compat holds the server and its command line to what programs written for Vault expect of it. Everything runs as a process from the
 // built binary, called vault on the PATH; the clients are those that people use: hashicorp/vault/api,

@@ -69,17 +69,13 @@ func (p *pods) awaitBucket(t *testing.T) {
 	}
 }
 
-// awaitBackup waits until a schedule's bucket has every change.
-func (p *pods) awaitBackup(t *testing.T, token, schedule string) {
+// awaitBucketKey waits until the walkthrough's Secret has this access key.
+func (p *pods) awaitBucketKey(t *testing.T, want string) {
 	t.Helper()
-	client := p.client(t, "vault-0", token)
+	p.kubectl(t, "wait", "--for=create", "secret/r2-longhorn-secret", "-n", secretSpace, "--timeout=3m")
 	poll.Within(t, 3*time.Minute, func() error {
-		status, err := client.Logical().ReadWithContext(t.Context(), "sys/storage/raft/snapshot-auto/status/"+schedule)
-		if err != nil || status == nil {
-			return fmt.Errorf("the schedule has no status: %v", err)
-		}
-		if fmt.Sprint(status.Data["behind_seconds"]) != "0" || status.Data["last_snapshot_url"] == "" {
-			return fmt.Errorf("the bucket is behind: %v", status.Data)
+		if got := p.secret(t, secretSpace, "r2-longhorn-secret"); got["AWS_ACCESS_KEY_ID"] != want || len(got) != 3 {
+			return fmt.Errorf("the Secret has %v, want three keys with the ID %s", got, want)
 		}
 		return nil
 	})

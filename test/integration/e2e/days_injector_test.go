@@ -1,4 +1,4 @@
-//go:build integration
+//go:build pods
 
 package e2e_test
 

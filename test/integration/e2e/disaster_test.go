@@ -1,4 +1,4 @@
-//go:build integration
+//go:build pods
 
 package e2e_test
 
@@ -91,46 +91,6 @@ func writeLastSecrets(t *testing.T, p *pods) (secrets, rotated map[string]string
 	return secrets, rotated
 }
 
-// backupGuide opens a terminal for a page's commands, with s3 in place of R2.
-func backupGuide(t *testing.T, p *pods, s3 s3test.Access, path string) *guide {
-	g := newGuide(t, p, path, [][2]string{
-		{"https://<YOUR_ACCOUNT_ID>.r2.cloudflarestorage.com", bucketEndpoint},
-		{"vault operator setup", "vault operator setup -confirm-offsite"}, // bucketEndpoint is a Service that leads outside
-		{"aws_s3_bucket=backups", "aws_s3_bucket=" + s3.Bucket},
-		{"s3://backups/", "s3://" + s3.Bucket + "/"},
-		{"<ACCESS_KEY_ID>", s3.AccessKeyID},
-		{"<SECRET_ACCESS_KEY>", s3.SecretAccessKey},
-		{"<YOUR_ROOT_TOKEN>", p.root},
-	})
-	for i, share := range p.shares {
-		g.fill = append(g.fill, [2]string{fmt.Sprintf("<UNSEAL_KEY_%d>", i+1), share})
-	}
-	return g
-}
-
-func shellBlocks(t *testing.T, page, section string) []*markdown.Block {
-	t.Helper()
-	blocks, err := markdown.Parse(readFile(t, page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return b.Section != section || !b.IsShell() })
-}
-
-// follow types the shell blocks of one section, each with its expectation.
-func (g *guide) follow(t *testing.T, section string, expected []expectation) {
-	t.Helper()
-	blocks := shellBlocks(t, g.path, section)
-	if len(blocks) != len(expected) {
-		t.Fatalf("%s: the section %q has %d shell blocks, and the test expects %d", g.path, section, len(blocks), len(expected))
-	}
-	for i, b := range blocks {
-		if g.run(t, b, expected[i]); t.Failed() {
-			t.FailNow()
-		}
-	}
-}
-
 // awaitRestored waits until all pods run, and the first has the snapshot.
 func awaitRestored(t *testing.T, g *guide) {
 	poll.Within(t, 3*time.Minute, func() error {
@@ -141,12 +101,37 @@ func awaitRestored(t *testing.T, g *guide) {
 	})
 }
 
-// applyGuideManifests applies the production guide's manifests, as Argo CD would from Git.
-func applyGuideManifests(t *testing.T, p *pods) {
-	t.Helper()
-	for _, b := range readGuide(t) {
-		if b.Lang == "yaml" && strings.Contains(b.Text, "namespace: "+secretSpace) {
-			p.pipe(t, b.Text, "apply", "-f", "-")
-		}
+// testAdoption moves a cluster that followed the production guide to the recommended set-up.
+func testAdoption(t *testing.T, p *pods, s3 s3test.Access) {
+	g := backupGuide(t, p, s3, installPath)
+	g.answerKeyPrompts()
+	types := func(text string) { g.does(t, g.substitute(t, &markdown.Block{Text: text})) }
+	steps, before := shellBlocks(t, installPath, "Adopt it in an existing cluster"), p.servers(t, "vault")
+	types(markdown.Commands(shellBlocks(t, installPath, "Five commands")[0].Text)[1])
+	types(steps[0].Text)
+	for _, name := range slices.Backward(serverPods) {
+		p.replaced(t, "vault", name, before[name].Metadata.UID)
+		p.awaitSealed(t, name)
+		types(strings.ReplaceAll(steps[1].Text, "<POD>", name))
 	}
+	g.run(t, steps[2], expectation{prints: []string{noProblems}})
+	g.logIn(t)
+	p.vault(t, "vault-1", "kv", "patch", "secret/longhorn-r2", "AWS_ACCESS_KEY_ID=adopted")
+	p.awaitBucketKey(t, "adopted")
+}
+
+// awaitBackup waits until a schedule's bucket has every change.
+func (p *pods) awaitBackup(t *testing.T, token, schedule string) {
+	t.Helper()
+	client := p.client(t, "vault-0", token)
+	poll.Within(t, 3*time.Minute, func() error {
+		status, err := client.Logical().ReadWithContext(t.Context(), "sys/storage/raft/snapshot-auto/status/"+schedule)
+		if err != nil || status == nil {
+			return fmt.Errorf("the schedule has no status: %v", err)
+		}
+		if fmt.Sprint(status.Data["behind_seconds"]) != "0" || status.Data["last_snapshot_url"] == "" {
+			return fmt.Errorf("the bucket is behind: %v", status.Data)
+		}
+		return nil
+	})
 }

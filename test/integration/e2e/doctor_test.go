@@ -13,76 +13,15 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/poll"
-	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 var serverPods = []string{"vault-0", "vault-1", "vault-2"}
-
-// testDoctor types the fixes that the report prints, until it finds nothing. It needs three unsealed servers that were
-// installed with the production guide's Helm values.
-func testDoctor(t *testing.T, p *pods) {
-	s3 := s3test.New(t)
-	p.connectBucket(t, s3.Access)
-	p.awaitBucket(t)
-	g := newGuide(t, p, "the report", [][2]string{
-		{"<RELEASE>", "vault"}, {"<CHART>", "./charts/vault"},
-		{"<ENDPOINT>", bucketEndpoint}, {"<BUCKET>", s3.Bucket}, {"<ACCESS_KEY_ID>", s3.AccessKeyID}, {"<SECRET_ACCESS_KEY>", s3.SecretAccessKey},
-	})
-	g.answerKeyPrompts()
-	p.vault(t, "vault-0", "write", "cubbyhole/doctor", "value=kept")
-
-	for _, finding := range awaitFindings(t, p, "manual_unseal", "backup_missing", "audit_missing") {
-		t.Log(finding.Message)
-		typeFix(t, g, finding.Fix)
-	}
-
-	// The bucket's Service leads outside the cluster, which only the owner knows.
-	p.vault(t, "vault-0", "write", "sys/storage/raft/snapshot-auto/config/offsite", "offsite_endpoint="+bucketEndpoint)
-	awaitFindings(t, p)
-	t.Log(p.vault(t, "vault-1", "operator", "doctor")) // fails unless the exit code is 0
-	if !slices.ContainsFunc(s3.Keys(), func(key string) bool { return strings.HasSuffix(key, ".snap") }) {
-		t.Errorf("the bucket has no snapshot: %q", s3.Keys())
-	}
-
-	before := p.servers(t, "vault")
-	p.kubectl(t, "delete", "pod", "-n", "vault", "-l", "component=server", "--wait=false")
-	for _, name := range serverPods {
-		p.replaced(t, "vault", name, before[name].Metadata.UID)
-	}
-	awaitFindings(t, p)
-	for _, name := range serverPods {
-		if got := strings.TrimSpace(p.vault(t, name, "read", "-field=value", "cubbyhole/doctor")); got != "kept" {
-			t.Errorf("after all pods were deleted, %s reads %q", name, got)
-		}
-	}
-}
 
 // answerKeyPrompts types the root token, and the key shares in turn.
 func (g *guide) answerKeyPrompts() {
 	p, holder := g.pods, 0
 	g.terminal.ReplyTo(regexp.MustCompile(`Key \(will be hidden\): $`), func() string { holder++; return p.shares[holder%len(p.shares)] })
 	g.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return p.root })
-}
-
-// awaitFindings waits until the report has exactly the findings with these codes, and returns them.
-func awaitFindings(t *testing.T, p *pods, codes ...string) (findings []doctor.Finding) {
-	t.Helper()
-	poll.Within(t, poll.Timeout, func() error {
-		out, exit := p.command(t.Context(), "exec", "-n", "vault", "vault-0", "--", "env", "VAULT_TOKEN="+p.root, "vault", "operator", "doctor", "-format=json").Output()
-		var report doctor.Report
-		if err := json.Unmarshal(out, &report); err != nil || len(report.Checks) == 0 {
-			return fmt.Errorf("operator doctor printed no report: %v\n%s", exit, out)
-		}
-		findings = nil
-		for _, check := range report.Checks {
-			findings = append(findings, check.Findings...)
-		}
-		if !slices.EqualFunc(findings, codes, func(f doctor.Finding, code string) bool { return f.Code == code }) {
-			return fmt.Errorf("the report must have the findings %q:\n%s", codes, out)
-		}
-		return nil
-	})
-	return findings
 }
 
 // typeFix types a fix. Consecutive lines with <POD> are repeated together for each pod.
@@ -117,4 +56,25 @@ func typeFixLine(t *testing.T, g *guide, line string) {
 		text = shell + "\n" + text + "exit"
 	}
 	g.does(t, text)
+}
+
+// awaitFindings waits until the report has exactly the findings with these codes, and returns them.
+func awaitFindings(t *testing.T, p *pods, codes ...string) (findings []doctor.Finding) {
+	t.Helper()
+	poll.Within(t, poll.Timeout, func() error {
+		out, exit := p.command(t.Context(), "exec", "-n", "vault", "vault-0", "--", "env", "VAULT_TOKEN="+p.root, "vault", "operator", "doctor", "-format=json").Output()
+		var report doctor.Report
+		if err := json.Unmarshal(out, &report); err != nil || len(report.Checks) == 0 {
+			return fmt.Errorf("operator doctor printed no report: %v\n%s", exit, out)
+		}
+		findings = nil
+		for _, check := range report.Checks {
+			findings = append(findings, check.Findings...)
+		}
+		if !slices.EqualFunc(findings, codes, func(f doctor.Finding, code string) bool { return f.Code == code }) {
+			return fmt.Errorf("the report must have the findings %q:\n%s", codes, out)
+		}
+		return nil
+	})
+	return findings
 }

@@ -1,12 +1,8 @@
-//go:build integration
+//go:build pods
 
-// Package e2e_test holds the product to its guide and to its word: on real pods,
-// from the charts and images on (TestPods), and, where that is enough, with the
-// built programs as processes beside a Kubernetes control plane (TestErrors).
 package e2e_test
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -105,15 +101,4 @@ func (w *world) ready(t *testing.T) *api.Client {
 		t.Fatal(err)
 	}
 	return client
-}
-
-// write writes a file and the folders it is in.
-func write(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build pods
 
 package e2e_test
 
@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // soon is how long the operator may take to notice, at a refreshAfter of 1 s.
@@ -260,4 +261,16 @@ Code: 503. Errors:
 func withToken(cmd *exec.Cmd, token string) *exec.Cmd {
 	cmd.Env = append(cmd.Env, "VAULT_TOKEN="+token)
 	return cmd
+}
+
+// described waits until `kubectl describe` of a VaultSecret shows an event: it
+// comes a moment after the status.
+func (k kube) described(t *testing.T, namespace, name, event string) {
+	t.Helper()
+	poll.Within(t, soon, func() error {
+		if text := k.kubectl(t, "describe", "vaultsecret", name, "-n", namespace); !strings.Contains(text, event) {
+			return fmt.Errorf("kubectl describe shows no event %q:\n%s", event, text)
+		}
+		return nil
+	})
 }

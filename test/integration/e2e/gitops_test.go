@@ -1,14 +1,11 @@
-//go:build integration
+//go:build pods
 
 package e2e_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -46,16 +43,4 @@ func TestGitOps(t *testing.T) {
 	p.kubectl(t, "apply", "-f", "examples/gitops/manifests")
 	p.kubectl(t, "wait", "vault", "--all", "-n", "vault", "--for=condition=Ready", "--timeout=3m")
 	p.kubectl(t, "delete", "namespace", "vault", "--timeout=5m")
-}
-
-// awaitBucketKey waits until the walkthrough's Secret has this access key.
-func (p *pods) awaitBucketKey(t *testing.T, want string) {
-	t.Helper()
-	p.kubectl(t, "wait", "--for=create", "secret/r2-longhorn-secret", "-n", secretSpace, "--timeout=3m")
-	poll.Within(t, 3*time.Minute, func() error {
-		if got := p.secret(t, secretSpace, "r2-longhorn-secret"); got["AWS_ACCESS_KEY_ID"] != want || len(got) != 3 {
-			return fmt.Errorf("the Secret has %v, want three keys with the ID %s", got, want)
-		}
-		return nil
-	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 	"github.com/strongroom/strongroom/test/helpers/terminal"
 )
 
@@ -313,4 +314,65 @@ func readFile(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// backupGuide opens a terminal for a page's commands, with s3 in place of R2.
+func backupGuide(t *testing.T, p *pods, s3 s3test.Access, path string) *guide {
+	g := newGuide(t, p, path, [][2]string{
+		{"https://<YOUR_ACCOUNT_ID>.r2.cloudflarestorage.com", bucketEndpoint},
+		{"vault operator setup", "vault operator setup -confirm-offsite"}, // bucketEndpoint is a Service that leads outside
+		{"aws_s3_bucket=backups", "aws_s3_bucket=" + s3.Bucket},
+		{"s3://backups/", "s3://" + s3.Bucket + "/"},
+		{"<ACCESS_KEY_ID>", s3.AccessKeyID},
+		{"<SECRET_ACCESS_KEY>", s3.SecretAccessKey},
+		{"<YOUR_ROOT_TOKEN>", p.root},
+	})
+	for i, share := range p.shares {
+		g.fill = append(g.fill, [2]string{fmt.Sprintf("<UNSEAL_KEY_%d>", i+1), share})
+	}
+	return g
+}
+
+func shellBlocks(t *testing.T, page, section string) []*markdown.Block {
+	t.Helper()
+	blocks, err := markdown.Parse(readFile(t, page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return b.Section != section || !b.IsShell() })
+}
+
+// follow types the shell blocks of one section, each with its expectation.
+func (g *guide) follow(t *testing.T, section string, expected []expectation) {
+	t.Helper()
+	blocks := shellBlocks(t, g.path, section)
+	if len(blocks) != len(expected) {
+		t.Fatalf("%s: the section %q has %d shell blocks, and the test expects %d", g.path, section, len(blocks), len(expected))
+	}
+	for i, b := range blocks {
+		if g.run(t, b, expected[i]); t.Failed() {
+			t.FailNow()
+		}
+	}
+}
+
+// applyGuideManifests applies the production guide's manifests, as Argo CD would from Git.
+func applyGuideManifests(t *testing.T, p *pods) {
+	t.Helper()
+	for _, b := range readGuide(t) {
+		if b.Lang == "yaml" && strings.Contains(b.Text, "namespace: "+secretSpace) {
+			p.pipe(t, b.Text, "apply", "-f", "-")
+		}
+	}
+}
+
+// write writes a file and the folders it is in.
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,25 +64,6 @@ func TestInstall(t *testing.T) {
 	awaitFindings(t, g.pods)
 	g.terminal.ReplyTo(regexp.MustCompile(`Password \(will be hidden\): $`), func() string { return password })
 	g.follow(t, "Log in", []expectation{{prints: []string{loggedIn, noProblems}}})
-}
-
-// testAdoption moves a cluster that followed the production guide to the recommended set-up.
-func testAdoption(t *testing.T, p *pods, s3 s3test.Access) {
-	g := backupGuide(t, p, s3, installPath)
-	g.answerKeyPrompts()
-	types := func(text string) { g.does(t, g.substitute(t, &markdown.Block{Text: text})) }
-	steps, before := shellBlocks(t, installPath, "Adopt it in an existing cluster"), p.servers(t, "vault")
-	types(markdown.Commands(shellBlocks(t, installPath, "Five commands")[0].Text)[1])
-	types(steps[0].Text)
-	for _, name := range slices.Backward(serverPods) {
-		p.replaced(t, "vault", name, before[name].Metadata.UID)
-		p.awaitSealed(t, name)
-		types(strings.ReplaceAll(steps[1].Text, "<POD>", name))
-	}
-	g.run(t, steps[2], expectation{prints: []string{noProblems}})
-	g.logIn(t)
-	p.vault(t, "vault-1", "kv", "patch", "secret/longhorn-r2", "AWS_ACCESS_KEY_ID=adopted")
-	p.awaitBucketKey(t, "adopted")
 }
 
 // emptyClusterGuide starts a Kubernetes cluster that has only the images, the bucket and the application's namespace.

@@ -160,15 +160,3 @@ func (k kube) log(t *testing.T, namespace, pod, container string) string {
 	said, _ := k.ask(t, "/api/v1/namespaces/"+namespace+"/pods/"+pod+"/log?container="+container)
 	return string(said)
 }
-
-// described waits until `kubectl describe` of a VaultSecret shows an event: it
-// comes a moment after the status.
-func (k kube) described(t *testing.T, namespace, name, event string) {
-	t.Helper()
-	poll.Within(t, soon, func() error {
-		if text := k.kubectl(t, "describe", "vaultsecret", name, "-n", namespace); !strings.Contains(text, event) {
-			return fmt.Errorf("kubectl describe shows no event %q:\n%s", event, text)
-		}
-		return nil
-	})
-}

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build pods
 
 package e2e_test
 
@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 const nodesPath = "../../../docs/operations/nodes.md"
@@ -137,18 +137,6 @@ func awaitActive(t *testing.T, g *guide) {
 	})
 }
 
-// awaitSealed waits until a pod's server responds, and is sealed.
-func (p *pods) awaitSealed(t *testing.T, name string) {
-	t.Helper()
-	poll.Within(t, 3*time.Minute, func() error {
-		if status, _ := p.inPod(t, "vault", name, "vault", "status", "-format=json"); !strings.Contains(status, `"sealed": true`) {
-			return fmt.Errorf("%s is not running sealed: %s", name, status)
-		}
-		return nil
-	})
-	t.Logf("%s is sealed", name)
-}
-
 // unsealVoters unseals servers, and waits until the cluster has three voters.
 func (p *pods) unsealVoters(t *testing.T, names ...string) {
 	t.Helper()
@@ -169,4 +157,43 @@ func (p *pods) unsealVoters(t *testing.T, names ...string) {
 		return nil
 	})
 	t.Log("the cluster has three voters")
+}
+
+// testDoctor types the fixes that the report prints, until it finds nothing. It needs three unsealed servers that were
+// installed with the production guide's Helm values.
+func testDoctor(t *testing.T, p *pods) {
+	s3 := s3test.New(t)
+	p.connectBucket(t, s3.Access)
+	p.awaitBucket(t)
+	g := newGuide(t, p, "the report", [][2]string{
+		{"<RELEASE>", "vault"}, {"<CHART>", "./charts/vault"},
+		{"<ENDPOINT>", bucketEndpoint}, {"<BUCKET>", s3.Bucket}, {"<ACCESS_KEY_ID>", s3.AccessKeyID}, {"<SECRET_ACCESS_KEY>", s3.SecretAccessKey},
+	})
+	g.answerKeyPrompts()
+	p.vault(t, "vault-0", "write", "cubbyhole/doctor", "value=kept")
+
+	for _, finding := range awaitFindings(t, p, "manual_unseal", "backup_missing", "audit_missing") {
+		t.Log(finding.Message)
+		typeFix(t, g, finding.Fix)
+	}
+
+	// The bucket's Service leads outside the cluster, which only the owner knows.
+	p.vault(t, "vault-0", "write", "sys/storage/raft/snapshot-auto/config/offsite", "offsite_endpoint="+bucketEndpoint)
+	awaitFindings(t, p)
+	t.Log(p.vault(t, "vault-1", "operator", "doctor")) // fails unless the exit code is 0
+	if !slices.ContainsFunc(s3.Keys(), func(key string) bool { return strings.HasSuffix(key, ".snap") }) {
+		t.Errorf("the bucket has no snapshot: %q", s3.Keys())
+	}
+
+	before := p.servers(t, "vault")
+	p.kubectl(t, "delete", "pod", "-n", "vault", "-l", "component=server", "--wait=false")
+	for _, name := range serverPods {
+		p.replaced(t, "vault", name, before[name].Metadata.UID)
+	}
+	awaitFindings(t, p)
+	for _, name := range serverPods {
+		if got := strings.TrimSpace(p.vault(t, name, "read", "-field=value", "cubbyhole/doctor")); got != "kept" {
+			t.Errorf("after all pods were deleted, %s reads %q", name, got)
+		}
+	}
 }

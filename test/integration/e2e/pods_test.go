@@ -1,5 +1,8 @@
 //go:build integration
 
+// Package e2e_test holds the product to its guide and to its word: on real pods,
+// from the charts and images on (TestPods), and, where that is enough, with the
+// built programs as processes beside a Kubernetes control plane (TestErrors).
 package e2e_test
 
 import (
@@ -25,20 +28,6 @@ import (
 // `make e2e` passes it on.
 const foreignKubeconfig = "STRONGROOM_E2E_KUBECONFIG"
 
-// TestPods goes from the charts and images to an application's Secret, on a
-// Kubernetes with nodes, by the production guide's own text; then come the days
-// on which things break. The days build on the guide, and each on those before
-// it.
-func TestPods(t *testing.T) {
-	t.Parallel()
-	p := newPods(t)
-	if t.Run("Guide", func(t *testing.T) { testGuide(t, p) }) {
-		if t.Run("Days", func(t *testing.T) { testDays(t, p) }) {
-			t.Run("Disaster", func(t *testing.T) { testDisaster(t, p) })
-		}
-	}
-}
-
 // namespaces are the guide's. Pod Security's strictest profile is enforced on
 // all of them; Longhorn and the applications would bring theirs.
 var namespaces = []string{"vault", "vault-secrets-operator", "longhorn-system", "argocd", "myapp"}
@@ -56,14 +45,6 @@ type pods struct {
 	shares []string // 5 unseal keys, 3 needed
 }
 
-func newPods(t *testing.T) *pods {
-	p := newEmptyPods(t, kubetest.NewCluster)
-	for _, name := range namespaces {
-		p.restricted(t, name)
-	}
-	return p
-}
-
 // newEmptyPods returns a cluster whose nodes have the images, without the guide's namespaces.
 func newEmptyPods(t *testing.T, newCluster func(testing.TB, int) *kubetest.Cluster) *pods {
 	p := &pods{version: chartVersion(t)}
@@ -73,7 +54,6 @@ func newEmptyPods(t *testing.T, newCluster func(testing.TB, int) *kubetest.Clust
 			t.Fatal(err)
 		}
 		p.kube = newKube(t, p.kubectlCommand)
-		p.borrowed(t)
 		t.Logf("left out, since this cluster's nodes are not ours: importing the images, which they must have: strongroom:%[1]s and strongroom-operator:%[1]s", p.version)
 	} else {
 		images := make(chan string, 1)
@@ -97,27 +77,6 @@ func (p *pods) importImages(t *testing.T) {
 
 func (p *pods) kubectlCommand(ctx context.Context, args ...string) *exec.Cmd {
 	return p.tool(ctx, "kubectl", args...)
-}
-
-// borrowed sees to it that nothing is left of the test on somebody else's cluster.
-func (p *pods) borrowed(t *testing.T) {
-	t.Helper()
-	if found := p.kubectl(t, "get", "crd", "-o", "name"); strings.Contains(found, ".secrets.hashicorp.com") {
-		t.Fatal("the cluster has the definitions of a secrets operator: this test would replace and remove them")
-	}
-	t.Cleanup(func() {
-		run := func(name string, args ...string) {
-			if out, err := p.tool(context.Background(), name, args...).CombinedOutput(); err != nil {
-				t.Errorf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
-			}
-		}
-		run("kubectl", "delete", "-f", "config/crd", "--ignore-not-found")                                            // while the operator is there to let go of what it made
-		run("kubectl", "delete", "statefulset", "app", "-n", daysSpace, "--ignore-not-found", "--cascade=foreground") // while its volumes can be unmounted
-		for _, release := range []string{"csi -n " + driverSpace, "vault -n vault", "vault-secrets-operator -n vault-secrets-operator", "open -n " + tlsSpace} {
-			run("helm", append(strings.Fields("uninstall --ignore-not-found"), strings.Fields(release)...)...)
-		}
-		run("kubectl", append([]string{"delete", "namespace"}, p.made...)...)
-	})
 }
 
 // chartVersion is the version of the images that the charts name.
@@ -271,4 +230,16 @@ func (p *pods) replaced(t *testing.T, namespace, name, uid string) {
 		}
 		return nil
 	})
+}
+
+// awaitSealed waits until a pod's server responds, and is sealed.
+func (p *pods) awaitSealed(t *testing.T, name string) {
+	t.Helper()
+	poll.Within(t, 3*time.Minute, func() error {
+		if status, _ := p.inPod(t, "vault", name, "vault", "status", "-format=json"); !strings.Contains(status, `"sealed": true`) {
+			return fmt.Errorf("%s is not running sealed: %s", name, status)
+		}
+		return nil
+	})
+	t.Logf("%s is sealed", name)
 }

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 // Package faults makes real services fail at every step of issuing, revoking and rotating, beside real servers.
 // Afterwards no user may outlive its lease by more than the retry delay, and every stored password must work.

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build charts
 
 // Package gitops tests docs/guides/argo-cd-and-flux.md against a real API server. Argo CD and Flux are not installed:
 // the tests do what their documentation says, helm template and then server-side apply.

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build clients
 
 // Package guides_test types the commands of every page of the manual into a shell, against a real server.
 // README.md describes the marks that pages use, and how a page gets a database or another service.

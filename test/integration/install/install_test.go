@@ -1,4 +1,4 @@
-//go:build integration
+//go:build clients
 
 // Package install_test installs the programs as Go users do, from a git URL, and imports the operator's resource types.
 package install_test

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 // Package memory_test holds a server to its limit of memory while clients send it all that they can.
 package memory_test

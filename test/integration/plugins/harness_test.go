@@ -1,4 +1,4 @@
-//go:build integration
+//go:build services
 
 // Package plugins tests plugins from outside: real servers run real plugin binaries, which are built on Vault's SDK.
 // With VAULT=FILE the tests run against that Vault binary, except for what only Strongroom promises.

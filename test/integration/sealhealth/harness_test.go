@@ -1,4 +1,4 @@
-//go:build integration
+//go:build faults
 
 // Package sealhealth_test breaks the seals of real servers, and checks what the API, the CLI and the metrics report.
 package sealhealth_test

@@ -1,11 +1,11 @@
-//go:build integration
+//go:build faults
 
 // Package soak_test has the operator work for a while on a stage where everything fails that can: the server is killed,
 // sealed, slow and cut off, the API server is killed, the operator itself is killed, and values change all along. Every
 // revision of every Secret is looked at.
 //
-//	go test -tags integration ./test/integration/soak    every fault once, in about half a minute
-//	SOAK_MINUTES=30 go test -tags integration -timeout 0 ./test/integration/soak
+//	go test -tags faults ./test/integration/soak    every fault once, in about half a minute
+//	SOAK_MINUTES=30 go test -tags faults -timeout 0 ./test/integration/soak
 //	SOAK_SEED=N …                                        repeats a run's choices
 package soak_test
 

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build clients
 
 // Package takeover moves a real Vault cluster to Strongroom while its clients keep working. The tests run the commands
 // from the migration guide.

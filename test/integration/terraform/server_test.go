@@ -1,8 +1,8 @@
-//go:build integration
+//go:build clients
 
 // Package terraform holds the server to what Terraform's provider for Vault expects. The configurations of this folder have one of every resource and data
 // source that Strongroom serves. `make terraform` applies, changes, imports and destroys them with a real Terraform, and records the requests;
-// `go test -tags integration` replays these.
+// `make test-clients` replays them.
 package terraform
 
 import (

@@ -52,6 +52,10 @@ func TestCompare(t *testing.T) {
 
 // TestRecordReleases rewrites the promises. The first run builds each release from the git history.
 func TestRecordReleases(t *testing.T) {
+	if os.Getenv("COMPARE_RECORD") == "" {
+		t.Skip("make compare RECORD=1 runs it")
+	}
+
 	binaries := mapSlice(releases, func(commit string) string { return former.Release(t, commit) })
 	for _, s := range loadScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
