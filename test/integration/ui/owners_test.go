@@ -1,4 +1,4 @@
-//go:build integration
+//go:build ui
 
 package ui_test
 

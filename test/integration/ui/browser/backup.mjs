@@ -4,7 +4,6 @@ import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes
 import { field } from './records.mjs'
 
 export const auto = 'sys/storage/raft/snapshot-auto'
-const { good, refusing } = setting.buckets
 
 /** The parameters of a schedule that writes to a test's bucket. */
 export const planFor = (bucket, prefix) => ({ storage_type: 'aws-s3', interval: '1h', retain: 50, path_prefix: prefix, aws_s3_bucket: bucket.Bucket, aws_s3_endpoint: bucket.Endpoint,
@@ -30,6 +29,7 @@ const save = (page) => page.getByRole('button', { name: 'Test and save' }).click
 
 /** The start page warns, a wrong key is diagnosed at the form, the right one works, and the warning goes. */
 export async function setUp() {
+  const { good, refusing } = setting.buckets
   const page = await enter(keys.root, '/')
   await warning(page).getByText(/no off-site backup/).waitFor()
   await both(page, 'backup-warning')

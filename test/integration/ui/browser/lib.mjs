@@ -10,10 +10,10 @@ const playwright = require('playwright/test')
 const { chromium } = playwright
 const axeSource = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 
-export const nodes = [0, 1, 2].map((i) => process.env['NODE_' + i])
+export const nodes = process.env.NODES.split(' ')
 /** What the test has besides the servers: an issuer, a Kubernetes API, owners of PGP keys. */
 export const setting = JSON.parse(process.env.SETTING)
-export const shots = process.env.SHOTS
+export const shots = process.env.STRONGROOM_UI_SHOTS
 if (shots) mkdirSync(shots, { recursive: true })
 // What Playwright switches off, and ScriptStreaming: Chromium would compile a script in the background although it has compiled it for an earlier page.
 // It heeds only the last --disable-features, which is this one.
@@ -196,7 +196,7 @@ export async function vault(...args) {
   return (await promisify(execFile)(process.env.VAULT_BIN, args, { env })).stdout
 }
 
-/** Logs in as a user with the policy app, whom the step of auth methods makes in forms; so does this where it did not run. */
+/** Creates a user with the policy app, and logs in as her. */
 export async function ada() {
   const have = (await api('GET', 'sys/auth')).data
   for (const type of ['userpass', 'approle']) if (!have[type + '/']) await api('POST', 'sys/auth/' + type, { type })
@@ -222,8 +222,8 @@ const colourRuleIds = ['color-contrast', 'link-in-text-block']
 const colourRules = { runOnly: { type: 'rule', values: colourRuleIds } }
 const otherRules = { rules: Object.fromEntries(colourRuleIds.map((id) => [id, { enabled: false }])) }
 
-/** Whether to leave out the accessibility checks that mostly repeat others. See ui_test.go. */
-export const sampled = process.env.STRONGROOM_UI_AXE === 'sample'
+/** Whether to leave out the accessibility checks that mostly repeat others. See browser_test.go. */
+export const sampled = process.env.STRONGROOM_UI_AXE !== 'all'
 
 /** Whether the page shows what the walk never reaches: a dialog, an error, or a page without the navigation. */
 const isBeyondWalk = (page) => page.evaluate(() =>

@@ -112,9 +112,14 @@ export async function save(page) {
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
 }
 
+/** Replaces the walkthrough's secret with one that has a version for each key ID. */
+async function storeVersions(...ids) {
+  await api('DELETE', 'secret/metadata/storage/longhorn-r2')
+  for (const id of ids) await api('POST', 'secret/data/storage/longhorn-r2', { data: { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: 'first\nsecond line' } })
+}
+
 export async function versions() {
-  await api('DELETE', 'secret/metadata/storage/longhorn-r2') // three versions, whatever was before
-  for (const id of ['AKIA1', 'AKIA2', 'AKIA3']) await api('POST', 'secret/data/storage/longhorn-r2', { data: { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: 'first\nsecond line' } })
+  await storeVersions('AKIA1', 'AKIA2', 'AKIA3')
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('button', { name: 'Compare versions' }).click()
@@ -144,6 +149,7 @@ export async function versions() {
 }
 
 export async function metadata() {
+  await storeVersions('AKIA1')
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('tab', { name: 'Metadata' }).click()
   await page.getByRole('button', { name: 'Edit', exact: true }).click()
@@ -178,6 +184,7 @@ export async function json() {
 
 /** The link shows the secret once, to a browser that has no session. */
 export async function share() {
+  await storeVersions('AKIA1')
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('button', { name: 'More about this secret' }).click()
   await page.getByRole('menuitem', { name: 'Share once' }).click()
@@ -197,6 +204,7 @@ export async function share() {
 }
 
 export async function manifest() {
+  await storeVersions('AKIA1')
   const page = await enter(keys.root, '/secrets/secret%2F/show/storage/longhorn-r2')
   await page.getByRole('tab', { name: 'Use it' }).click()
   await page.getByLabel('Role', { exact: true }).selectOption('other')

@@ -118,12 +118,26 @@ export async function budget(note) {
   check(kib > 20 && gzipped > 20 * 1024 && gzipped < 400 * 1024, `the first page is ${gzipped} bytes gzipped, ${kib} KiB sent`)
 }
 
-/** Initializes and unseals the cluster without the browser. */
-export async function setUpByApi() {
-  const { keys_base64: shares, root_token: root } = await api('POST', 'sys/init', { secret_shares: 1, secret_threshold: 1 })
+async function initialize(secret_shares, secret_threshold) {
+  const { keys_base64: shares, root_token: root } = await api('POST', 'sys/init', { secret_shares, secret_threshold })
   Object.assign(keys, { shares, root })
+
   for (const node of nodes) {
-    await until(`${node} is unsealed`, () => api('POST', 'sys/unseal', { key: shares[0] }, '', node).then((status) => !status.sealed, () => false))
+    const enterShares = async () => {
+      let status
+      for (const key of shares.slice(0, secret_threshold)) status = await api('POST', 'sys/unseal', { key }, '', node)
+      return !status.sealed
+    }
+    await until(`${node} is unsealed`, () => enterShares().catch(() => false))
     await until(`${node} serves requests`, () => api('GET', 'sys/mounts', undefined, root, node).catch(() => false))
   }
+}
+
+/** Initializes and unseals the cluster without the browser. It has one share, and no mount. */
+export const setUpByApi = () => initialize(1, 1)
+
+/** Leaves the cluster as the walkthrough's first steps do, without the browser. */
+export async function setUpWithEngine() {
+  await initialize(5, 3)
+  await api('POST', 'sys/mounts/secret', { type: 'kv-v2' })
 }

@@ -1,5 +1,4 @@
-// Runs the steps in order, and says of each on a line of JSON how it went. One that fails does not end the others, but for the first.
-import { browser, closePages, endAnswers, seen, takeComplaints } from './lib.mjs'
+// The steps of make test-ui: all that core.mjs does not list.
 import * as access from './access.mjs'
 import * as account from './account.mjs'
 import * as audit from './audit.mjs'
@@ -8,46 +7,39 @@ import * as colleague from './colleague.mjs'
 import * as compare from './compare.mjs'
 import * as database from './database.mjs'
 import * as defaults from './defaults.mjs'
-import * as destroy from './destroy.mjs'
 import * as dotenv from './dotenv.mjs'
-import * as edits from './edits.mjs'
-import * as factors from './factors.mjs'
 import * as engines from './engines.mjs'
+import * as factors from './factors.mjs'
 import * as fieldErrors from './field-errors.mjs'
 import * as firstDay from './firstDay.mjs'
 import * as founding from './founding.mjs'
-import * as grant from './grant.mjs'
 import * as hard from './hard.mjs'
 import * as health from './health.mjs'
 import * as kubernetes from './kubernetes.mjs'
 import * as links from './links.mjs'
-import * as lists from './lists.mjs'
 import * as methods from './methods.mjs'
-import * as newcomer from './newcomer.mjs'
 import * as names from './names.mjs'
+import * as newcomer from './newcomer.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as operate from './operate.mjs'
 import * as ordinary from './ordinary.mjs'
-import * as overwrite from './overwrite.mjs'
-import * as people from './people.mjs'
-import * as pki from './pki.mjs'
 import * as outage from './outage.mjs'
+import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
-import * as readers from './readers.mjs'
 import * as policyLists from './policy-lists.mjs'
+import * as readers from './readers.mjs'
 import * as recover from './recover.mjs'
+import * as reports from './reports.mjs'
 import * as roleKeys from './role-keys.mjs'
 import * as scheduled from './scheduled.mjs'
-import * as reports from './reports.mjs'
-import * as signin from './signin.mjs'
 import * as seals from './seals.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
 import * as services from './services.mjs'
 import * as shownOnce from './shown-once.mjs'
+import * as signin from './signin.mjs'
 import * as ssh from './ssh.mjs'
-import * as stale from './stale.mjs'
 import * as start from './start.mjs'
 import * as summaries from './summaries.mjs'
 import * as tasks from './tasks.mjs'
@@ -58,12 +50,15 @@ import * as untouched from './untouched.mjs'
 import * as values from './values.mjs'
 import * as verdict from './verdict.mjs'
 import * as walk from './walk.mjs'
+import { runSteps } from './steps.mjs'
 
-// The first steps of a part. They always run.
-const begin = ['everybody', 'walk'].includes(process.env.PART) ? [['set up three nodes by the API', start.setUpByApi]] : [
-  ['set up and unseal three nodes', start.setUp],
-  ['enable an engine', secrets.enable],
-]
+const setUps = {
+  secrets: start.setUpWithEngine,
+  administration: start.setUpWithEngine,
+  everybody: start.setUpByApi,
+  walk: start.setUpByApi,
+}
+
 /** Each part has servers of its own, and runs beside the others. */
 const parts = {
   secrets: [
@@ -77,30 +72,18 @@ const parts = {
     ['budget of all pages', start.pageBudgets],
     ['tune and disable an engine', secrets.tuned],
     ['secrets of a token alone', secrets.own],
-    ['write, read, rotate a secret', secrets.rotate],
-    ['versions', secrets.versions],
     ['metadata', secrets.metadata],
     ['JSON and what it refuses', secrets.json],
-    ['numbers and names stay', untouched.exact],
     ['a copied value leaves the clipboard', untouched.clipboard],
-    ['a path that is taken', untouched.taken],
     ['keys of a file', untouched.pasted],
     ['a .env file is downloaded and imported', dotenv.roundTrip],
     ['a .env file keeps its backslashes', dotenv.backslashes],
     ['a .env file is pasted as a key', dotenv.pastedAsKey],
-    ['deleting the current version asks first', destroy.currentVersion],
-    ['every generated delete asks first', destroy.generatedDeletes],
-    ['deleting the SSH CA asks first', destroy.sshCA],
-    ['replacing a TOTP key asks first', destroy.totpKey],
     ['links of the other UI', untouched.links],
     ['forms of a new method', untouched.described],
-    ['copy and move', untouched.moved],
-    ['move a folder', untouched.folder],
     ['the start page', untouched.started],
     ['values and policies to choose from', untouched.offered],
     ['share once', secrets.share],
-    ['manifest', secrets.manifest],
-    ['two editors', hard.twoEditors],
     ['a token that expires under an editor', hard.expiry],
     ['a narrow policy', hard.narrow],
     ['what is typed, in tabs', typed.tabs],
@@ -114,7 +97,6 @@ const parts = {
     ['a node is sealed under a reader', hard.sealed],
     ['360 pixels', hard.small],
     ['search all folders below', search.below],
-    ['two editors, version 1', search.plainEditors],
     ['methods that the server shows', signin.methods],
     ['sign in by a service account', signin.kubernetes],
     ['sign in by LDAP', signin.ldap],
@@ -132,8 +114,6 @@ const parts = {
     ['the token on the disk', signin.disk],
   ],
   administration: [
-    ['policies', access.policies],
-    ['auth methods and roles', methods.methods],
     ['roles of jwt, oidc and cert', methods.foreign],
     ['what the server has', methods.offered],
     ['password policies', access.passwords],
@@ -142,12 +122,6 @@ const parts = {
     ['second factors', factors.administration],
     ['transit', access.transit],
     ['generated forms of an engine', engines.described],
-    ['no form overwrites a name that is taken', overwrite.everyForm],
-    ['no overwrite by a token that may not read', overwrite.narrowTokens],
-    ['no overwrite of policies and KV 1 secrets', overwrite.unlisted],
-    ['no overwrite of an alias', overwrite.alias],
-    ['saving changes only the edited field', edits.everyForm],
-    ['saving keeps a secret that cannot be read', edits.unreadableSecret],
     ['users of a database', database.day],
     ['a narrow policy, users of a database', database.narrow],
     ['360 pixels, users of a database', database.small],
@@ -187,7 +161,6 @@ const parts = {
     ['360 pixels, operate', operate.smallOperate],
     ['reports: who has access', reports.who],
     ['reports: check any path', reports.anyPath],
-    ['reports: preview a policy', reports.preview],
     ['reports: what needs attention', reports.attention],
     ['reports: due dates', reports.dueDates],
     ['reports: few rights', reports.fewRights],
@@ -201,8 +174,6 @@ const parts = {
     ['first day: leases of a disabled engine', firstDay.leftLeases],
     ['first day: hints and focus', firstDay.hints],
     ['newcomer: from the root token to an application', newcomer.firstApplication],
-    ['newcomer: no lockout', newcomer.noLockout],
-    ['newcomer: no wider access', newcomer.noWiderAccess],
     ['few rights: each by clicking', ordinary.everyRight],
     ['few rights: only writing', ordinary.writeOnly],
     ['account: password', account.password],
@@ -211,7 +182,6 @@ const parts = {
     ['search: input stays with its record', search.namesake],
     ['search: tasks and typos', tasks.tasksAndTypos],
     ['links: namespace and tab', links.shared],
-    ['lists: details and selection', lists.selection],
     ['lists: policies and bindings', summaries.roles],
     ['lists: people by name', summaries.people],
     ['lists: filter all tokens', summaries.tokens],
@@ -249,7 +219,6 @@ const parts = {
     ['pki: one right is enough', pkiRights.inRoot],
     ['pki: one right is enough, in a namespace', pkiRights.inNamespace],
     ['pki: operators with few rights', pkiRights.operators],
-    ['pki: transit confirms what cannot be undone', pkiRights.transitSettings],
     ['verdict: a failed refresh', verdict.refresh],
     ['verdict: permissions', verdict.permissions],
     ['verdict: a development server', verdict.development],
@@ -265,25 +234,14 @@ const parts = {
     ['names: one person has one name', names.onePerson],
     ['names: durations and times', names.durationsAndTimes],
     ['compare: folders', compare.folders],
-    ['compare: few rights and concurrent changes', compare.guards],
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
     ['edit a value in its row', values.editInRow],
-    ['a row keeps its input', values.keepInput],
-    ['a replaced version is not deleted', values.replacedVersion],
-    ['edit a row without versions', values.editUnversioned],
     ['authors and changed keys', values.history],
-    ['give access: a folder', grant.folder],
-    ['give access: other rules and writers', grant.guards],
-    ['give access: with few rights, in a namespace', grant.fewRights],
-    ['list on a data path', grant.listing],
     ['readers: one row each', readers.oneRowEach],
     ['readers: in a namespace, and incomplete', readers.inNamespace],
     ['audit log: hides only my browsing', readers.hidesBrowsing],
     ['policies show their paths and holders', policyLists.pathsAndHolders],
     ['policies are chosen with chips', policyLists.chooseWithChips],
-    ['people: add, reset and remove', people.lifecycle],
-    ['people: guards', people.guards],
-    ['people: a reset before the rights have loaded', people.lateRights],
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
     ['outage: an open page, and the idle limit', outage.openPage],
     ['outage: a login, a new tab and signing out', outage.loginAndSignOut],
@@ -291,34 +249,7 @@ const parts = {
     ['role keys: PKI', roleKeys.pki],
     ['role keys: SSH', roleKeys.ssh],
     ['recover: the UI unloads its own snapshot', unload.ownSnapshot],
-    ['stale page: changed keys', stale.history],
-    ['stale page: share once', stale.share],
-    ['stale page: share once in KV 1', stale.shareUnversioned],
-    ['stale page: recover', stale.recovery],
-    ['stale page: give access', stale.grant],
-    ['stale page: reset a person', stale.reset],
-    ['stale page: remove a person', stale.removal],
-    ['restoring a version at the version limit', stale.versionLimit],
   ],
 }
 
-process.on('SIGTERM', () => void browser.close().finally(() => process.exit(1)))
-const only = process.env.ONLY // for working on a step: a regular expression of names
-for (const [name, run] of [...begin, ...parts[process.env.PART]]) {
-  if (only && !begin.some(([common]) => common === name) && !new RegExp(only).test(name)) continue
-  const began = Date.now()
-  const notes = []
-  let error = ''
-  try {
-    await run((note) => notes.push(note))
-  } catch (e) {
-    error = String(e.stack ?? e) + (await seen())
-  }
-  await endAnswers()
-  const complaints = takeComplaints()
-  if (complaints.length > 0) error += `\npages complained: ${complaints.join('\n')}`
-  console.log(JSON.stringify({ name, error, notes, ms: Date.now() - began }))
-  await closePages()
-  if (error && run === begin[0][1]) break
-}
-await browser.close()
+await runSteps([['set up three nodes by the API', setUps[process.env.PART]]], parts[process.env.PART])
