@@ -54,15 +54,18 @@ func TestScheduledBackupsOfB1d21557(t *testing.T) {
 
 // The scheduled backup of a release's data is listed, verified and restored.
 func TestBackupsOfReleases(t *testing.T) {
-	for commit, records := range map[string]string{"b1d21557": "1364 records", "c61b628d": "9999 records"} {
-		t.Run(commit, func(t *testing.T) {
+	for _, backup := range []struct{ commit, schedule, records string }{
+		{"b1d21557", "dir", "1364 records"},
+		{"c61b628d", "local", "1379 records"},
+	} {
+		t.Run(backup.commit, func(t *testing.T) {
 			t.Parallel()
-			testBackup(t, load(t, commit), records)
+			testBackup(t, load(t, backup.commit), backup.schedule, backup.records)
 		})
 	}
 }
 
-func testBackup(t *testing.T, r *release, records string) {
+func testBackup(t *testing.T, r *release, schedule, records string) {
 	dir := t.TempDir()
 	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
 		t.Fatal(err)
@@ -85,7 +88,7 @@ func testBackup(t *testing.T, r *release, records string) {
 		}
 
 		r.vault(t, "", "operator", "raft", "snapshot", "restore", url)
-		deleteSchedule(t, n, "dir")
+		deleteSchedule(t, n, schedule)
 		r.unseal(t) // after a restore, the auto seal is not enough
 		return nil
 	})
