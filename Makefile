@@ -40,9 +40,9 @@ comma      := ,
 SUITE_TAGS := integration,$(subst $() ,$(comma),$(SUITES))
 ALL_TAGS   := $(SUITE_TAGS),release
 
-# The product's packages whose code or tests start goroutines, and the part of the server that CI checks for races.
-CONCURRENT = $(sort $(patsubst %/,./%,$(dir $(shell git grep --untracked -lE '^\s*go |\.Go\b|\.AfterFunc\b' -- '*.go' ':!test' ':!build'))))
-RACE_CORE := ./internal/storage/% ./internal/cluster% ./internal/request/gateway
+# The race detector runs on the cluster's packages, and on the other packages whose code or tests start goroutines.
+CONCURRENT = ./internal/cluster/... $(sort $(patsubst %/,./%,$(dir $(shell git grep --untracked -lE '^\s*go |\.Go\b|\.AfterFunc\b' -- '*.go' ':!test' ':!build' ':!internal/cluster'))))
+RACE_CORE := ./internal/storage/% ./internal/cluster/% ./internal/request/gateway
 
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
@@ -120,7 +120,7 @@ test-race: need-root ## run the race detector on the rest of the server, and on 
 	@$(WITH_TOOLS) .ci/race race $(SUITE_TAGS) $(filter-out $(RACE_CORE),$(filter ./internal/% ./auth/% ./operator/eventstream,$(CONCURRENT)))
 
 test-race-core:
-	@.ci/race race-core integration $(subst %,...,$(RACE_CORE))
+	@.ci/race race-core integration $(filter $(RACE_CORE),$(CONCURRENT))
 
 test-all: need-root test test-rest ## run make test, make test-core, and all the suites above
 
@@ -134,7 +134,7 @@ test-extra: need-root
 	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle chaos
 
 test-race-extra:
-	@.ci/race race-extra $(ALL_TAGS) $(sort $(CONCURRENT) ./internal/cluster/...)
+	@.ci/race race-extra $(ALL_TAGS) $(CONCURRENT)
 
 test-release-tag:
 	@$(WITH_VAULT) .ci/suite release -tags $(ALL_TAGS) -p 1 -timeout 60m

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/helpers/race"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -147,6 +148,7 @@ func (f fixture) addHistory(filePrefix string) {
 }
 
 func TestLongHistoryIsSkipped(t *testing.T) {
+	race.SkipSlow(t)
 	f := newVersionedFixture(t)
 	f.addHistory("daily")
 	f.addHistory("vault-snapshot")

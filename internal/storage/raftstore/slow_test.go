@@ -162,7 +162,7 @@ func TestSlowFollowerNeedsOneState(t *testing.T) {
 		t.Fatalf("after %d writes the state was sent %d times, and the follower has applied %d", writes, l.sent.Load(), follower.Applied())
 	}
 	close(enough)
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Timeout)
 	defer cancel()
 	if err := follower.WaitApplied(ctx, leader.Applied()); err != nil {
 		t.Fatal(err)
