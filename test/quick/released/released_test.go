@@ -201,7 +201,25 @@ func (r *release) awaitActive(t *testing.T) {
 	})
 }
 
+// removeScheduledBackups deletes the files that the schedule in the data of c61b628d writes as soon as its node is active.
+func removeScheduledBackups(t *testing.T) {
+	const dir, clusterID = "/tmp/backups", "03234299-ebf7-429c-9d92-5951e704670c"
+	files, err := filepath.Glob(filepath.Join(dir, "*"+clusterID+"*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, file := range files {
+		if err := os.Remove(file); err != nil {
+			t.Log(err) // it can belong to another run
+		}
+	}
+	_ = os.Remove(dir) // stays if it has other files
+}
+
 func TestDataOfReleases(t *testing.T) {
+	t.Cleanup(func() { removeScheduledBackups(t) })
+
 	for _, commit := range former.Releases() {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
