@@ -9,20 +9,29 @@ import (
 
 const digest = "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
+// imageFields say where each image value is rendered.
+var imageFields = map[string]struct{ file, kind, path string }{
+	"server.image":             {"server-statefulset.yaml", "StatefulSet", container + ".image"},
+	"injector.image":           {"injector-deployment.yaml", "Deployment", container + ".image"},
+	"injector.agentImage":      {"injector-deployment.yaml", "Deployment", env("AGENT_INJECT_VAULT_IMAGE")},
+	"csi.image":                {"csi-driver.yaml", "DaemonSet", container + ".image"},
+	"controller.manager.image": {"deployment.yaml", "Deployment", container + ".image"},
+}
+
 // TestImages gives each image value of both charts the same images.
 func TestImages(t *testing.T) {
 	t.Parallel()
-	for value, switches := range map[string]string{
-		"server.image":             "",
-		"injector.image":           "injector.enabled=true",
-		"injector.agentImage":      "injector.enabled=true",
-		"csi.image":                "csi.driver.enabled=true",
-		"controller.manager.image": "crds.install=false",
+	// The values of a group share a render. server.image has its own, because the others inherit from it.
+	for _, group := range []struct {
+		chart          chart
+		ours, switches string
+		values         []string
+	}{
+		{vault, "strongroom", "", []string{"server.image"}},
+		{vault, "strongroom", "injector.enabled=true,csi.driver.enabled=true", []string{"injector.image", "injector.agentImage", "csi.image"}},
+		{operatorChart, "strongroom-operator", "crds.install=false", []string{"controller.manager.image"}},
 	} {
-		c, ours := vault, "strongroom"
-		if strings.HasPrefix(value, "controller.") {
-			c, ours = operatorChart, "strongroom-operator"
-		}
+		ours := group.ours
 		// want is the rendered image, or "refused". warns is whether the chart cannot tell.
 		for _, image := range []struct {
 			repository, tag, want string
@@ -54,22 +63,38 @@ func TestImages(t *testing.T) {
 			{repository: "registry.example/vault", tag: "stable", want: "registry.example/vault:stable", warns: true},
 			{repository: "registry.example/" + ours, tag: "1.20.4", want: "registry.example/" + ours + ":1.20.4", warns: true},
 		} {
-			t.Run(value+"/"+image.repository+":"+image.tag, func(t *testing.T) {
+			t.Run(group.values[0]+"/"+image.repository+":"+image.tag, func(t *testing.T) {
 				t.Parallel()
-				args := []string{"--set", switches}
-				for key, given := range map[string]string{"repository": image.repository, "tag": image.tag} {
-					if given != "" {
-						args = append(args, "--set", value+"."+key+"="+given)
+				args := []string{"--set", group.switches}
+				for _, value := range group.values {
+					for key, given := range map[string]string{"repository": image.repository, "tag": image.tag} {
+						if given != "" {
+							args = append(args, "--set", value+"."+key+"="+given)
+						}
 					}
 				}
-				rendered, err := c.template(t, args...)
-				manifests, warnings := splitWarnings(t, rendered)
+
+				rendered, err := group.chart.template(t, args...)
 				if image.want == "refused" {
-					if err == nil || !strings.Contains(helmMessage(err), value) {
-						t.Errorf("want an error that names the value, got %v", err)
+					for _, value := range group.values {
+						if err == nil || !strings.Contains(helmMessage(err), value) {
+							t.Errorf("want an error that names %s, got %v", value, err)
+						}
 					}
-				} else if err != nil || !strings.Contains(strings.ReplaceAll(manifests, `"`, ""), ": "+image.want+"\n") || strings.HasPrefix(warnings, value) != image.warns {
-					t.Errorf("want the image %s, and a warning: %t. Got the error %v and the warnings %q", image.want, image.warns, err, warnings)
+					return
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				all := objects(t, rendered)
+				_, warnings := splitWarnings(t, rendered)
+				for _, value := range group.values {
+					at := imageFields[value]
+					behaviour{file: at.file, kind: at.kind, want: map[string]string{at.path: image.want}}.check(t, all)
+					if warned := strings.Contains(warnings, value); warned != image.warns {
+						t.Errorf("want a warning about %s: %t, got %q", value, image.warns, warnings)
+					}
 				}
 			})
 		}
