@@ -94,7 +94,7 @@ func (s syncer) sync(t *testing.T, c chart, args ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := c.template(t, args...); err != nil || again != rendered {
+	if again, err := c.templateUncached(t, args...); err != nil || again != rendered {
 		t.Errorf("a second rendering differs (%v)", err)
 	}
 	var applied []*unstructured.Unstructured

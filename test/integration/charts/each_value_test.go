@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 )
 
@@ -41,7 +40,7 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 			outcomes[path] = "work"
 		}
 	})
-	var baselines sync.Map
+
 	for path, outcome := range outcomes {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
@@ -51,24 +50,30 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 					longest = prefix
 				}
 			}
-			render := func(args ...string) (string, error) {
-				return c.template(t, append(valuesFlags(t, switches, extra[longest]), args...)...)
+			flags := valuesFlags(t, switches, extra[longest])
+
+			// Most values share their baseline. A boolean needs its own if the switches have changed it already.
+			baseline := flags
+			if on, ok := defaults[path].(bool); ok && setsValue(t, path, switches, extra[longest]) {
+				baseline = with(flags, "--set-json", fmt.Sprintf("%s=%t", path, on))
 			}
-			baseline := func() (string, error) { return render() }
-			if on, ok := defaults[path].(bool); ok { // switches may have changed it
-				baseline = func() (string, error) { return render("--set-json", fmt.Sprintf("%s=%v", path, on)) }
-			} else {
-				cached, _ := baselines.LoadOrStore(longest, sync.OnceValues(baseline))
-				baseline = cached.(func() (string, error))
-			}
-			before, err := baseline()
+			before, err := c.template(t, baseline...)
 			if err != nil {
 				t.Fatal(err)
 			}
-			after, err := render("--set-json", path+"="+changed(path, defaults[path]))
+
+			after, err := c.template(t, with(flags, "--set-json", path+"="+changed(path, defaults[path]))...)
 			checkOutcome(t, path, outcome, before, after, err)
 		})
 	}
+}
+
+// setsValue reports whether one of the values files sets path.
+func setsValue(t *testing.T, path string, files ...string) (found bool) {
+	for _, text := range files {
+		leaves(parseValues(t, text), "", func(leaf string, _ any) { found = found || leaf == path })
+	}
+	return found
 }
 
 // testedElsewhere are the values that only switch checks on or off, and the sections whose keys are in testdata/documented.

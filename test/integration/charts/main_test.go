@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -113,8 +114,27 @@ func (c chart) sets(t *testing.T) []string {
 
 func (c chart) path(set, file string) string { return filepath.Join("testdata", string(c), set, file) }
 
+// renders caches the results of [chart.template], because many tests look at different parts of the same manifests.
+var renders sync.Map
+
 // template renders the chart; args are further arguments of helm template, as "--set", "a=b"; of one that is given twice the last counts.
 func (c chart) template(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	key := []string{string(c)}
+	for i, arg := range args {
+		if i > 0 && args[i-1] == "--values" {
+			arg = read(t, arg) // each test has its own file
+		}
+		key = append(key, arg)
+	}
+
+	render, _ := renders.LoadOrStore(strings.Join(key, "\x00"), sync.OnceValues(func() (string, error) {
+		return c.templateUncached(t, args...)
+	}))
+	return render.(func() (string, error))()
+}
+
+func (c chart) templateUncached(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	return run(t, append([]string{"template"}, c.arguments(args)...)...)
 }
@@ -186,15 +206,14 @@ func testBehaviours(t *testing.T, c chart, table []behaviour) {
 		t.Run(b.file+"/"+b.name, func(t *testing.T) {
 			t.Parallel()
 			var args []string
+			if c == operatorChart && b.file != "crds.yaml" { // the definitions take two thirds of the time, and no other template needs them
+				args = append(args, "--set", "crds.install=false")
+			}
 			for _, s := range b.set {
 				args = append(args, "--set", s)
 			}
 			if b.values != "" {
-				file := filepath.Join(t.TempDir(), "values.yaml")
-				if err := os.WriteFile(file, []byte(b.values), 0o600); err != nil {
-					t.Fatal(err)
-				}
-				args = append(args, "--values", file)
+				args = append(args, valuesFlags(t, b.values)...)
 			}
 			rendered, err := c.template(t, append(args, b.args...)...)
 			if b.fails != "" {

@@ -186,7 +186,7 @@ func TestOperatorDefinitionsUnderArgoCD(t *testing.T) {
 	}
 	const version = "--api-versions=secrets.hashicorp.com/v1beta1"
 	for served, args := range [][]string{nil, {version, version + "/VaultPKISecret"}} {
-		rendered, err := run(t, append([]string{"template"}, operatorChart.arguments(append(args, "--include-crds"))...)...)
+		rendered, err := operatorChart.template(t, append(args, "--include-crds")...)
 		if err != nil {
 			t.Fatal(err)
 		}

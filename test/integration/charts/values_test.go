@@ -75,17 +75,15 @@ func valuesFlags(t *testing.T, files ...string) (flags []string) {
 
 // renderValues returns the manifests, or the error: leaving out a value may be an error too.
 func renderValues(t *testing.T, c chart, values map[string]any) string {
-	file := filepath.Join(t.TempDir(), "values.yaml")
 	text, err := json.Marshal(values)
-	if err == nil {
-		err = os.WriteFile(file, text, 0o600)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	rendered, err := c.template(t, "--values", file)
+
+	rendered, err := c.template(t, valuesFlags(t, string(text))...)
 	if err != nil {
-		return strings.ReplaceAll(err.Error(), file, "FILE")
+		_, message, _ := strings.Cut(err.Error(), "\n") // the command line names a temporary file
+		return message
 	}
 	return rendered
 }
