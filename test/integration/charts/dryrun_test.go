@@ -48,11 +48,12 @@ func TestDryRun(t *testing.T) {
 	if out, err := cp.Kubectl(t.Context(), "get", "--raw", "/version").Output(); err != nil || json.Unmarshal(out, &version) != nil {
 		t.Fatalf("the version of Kubernetes: %v: %s", err, out)
 	}
-	t.Run("sets", func(t *testing.T) { // all of them before anything is installed
+
+	// The sets come before anything is installed. As parallel subtests, they would hold up the rest until all other tests have finished.
+	t.Run("sets", func(t *testing.T) {
 		for _, c := range charts {
 			for _, set := range c.sets(t) {
 				t.Run(string(c)+"/"+set, func(t *testing.T) {
-					t.Parallel()
 					args := c.setArguments(set, version.GitVersion)
 					rendered, err := c.template(t, args...)
 					if err != nil {
