@@ -137,7 +137,7 @@ func onlyOwnerCanFix(report doctor.Report, fewReplicas bool) bool {
 	found := false
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
-			if !slices.Contains(permanent, f.Code) {
+			if f.Severity == doctor.Unknown || !slices.Contains(permanent, f.Code) {
 				return false
 			}
 			found = true
