@@ -332,6 +332,13 @@ export async function absent(locator, what) {
   await expect(locator, what).toHaveCount(0)
 }
 
+/** Fails if the loaded page has an element that would reveal a secret. This does not retry: a secret that disappears later has leaked too. */
+export async function concealed(locator, what) {
+  await settled(locator.page())
+  const count = await locator.count()
+  check(count === 0, what)
+}
+
 /** Fails if an element of the loaded page shows `text`, a string or a regular expression. */
 export async function lacksText(locator, text, what) {
   await settled(locator.page())

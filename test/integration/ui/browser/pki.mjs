@@ -1,6 +1,6 @@
 // A certificate authority on its pages: a root, a role, a certificate made and revoked.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { absent, api, both, check, enter, equal, eventually, expect, keys, narrowWindow, settled } from './lib.mjs'
+import { absent, api, both, check, concealed, enter, equal, eventually, expect, keys, narrowWindow, settled } from './lib.mjs'
 import { fact, factIs, timeOf } from './pki-lib.mjs'
 
 const at = '/secrets/pki%2F/'
@@ -42,7 +42,7 @@ export async function day() {
   await page.getByLabel('Common name', { exact: true }).fill('app.example.com')
   await page.getByRole('button', { name: 'Issue', exact: true }).click()
   await page.getByText('is not stored and not shown again').waitFor()
-  await absent(page.getByText(/-----BEGIN .*PRIVATE KEY/), 'the key before it is asked for')
+  await concealed(page.getByText(/-----BEGIN .*PRIVATE KEY/), 'the key before it is asked for')
   await page.getByRole('button', { name: 'Show the private key' }).click()
   createPrivateKey(await page.getByLabel('Private key', { exact: true }).innerText()) // with its lines as they were
   await both(page, 'pki-key')

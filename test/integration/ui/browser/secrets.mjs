@@ -1,5 +1,5 @@
 import { confirm } from './destroy.mjs'
-import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksText, open, retype, settled, until, vault } from './lib.mjs'
+import { absent, api, both, check, concealed, enter, equal, eventually, expect, keys, open, retype, settled, until, vault } from './lib.mjs'
 
 export async function enable() {
   const page = await enter(keys.root)
@@ -88,7 +88,7 @@ export async function rotate() {
   await page.getByRole('button', { name: 'Review and save' }).click()
   const dialog = page.getByRole('dialog')
   await dialog.getByText('Show values').waitFor()
-  await lacksText(dialog, 'AKIA', 'the review shows values unasked')
+  await concealed(dialog.getByText('AKIA').filter({ visible: true }), 'the review shows values unasked')
   await dialog.getByText('Show values').click()
   await expect(dialog.getByRole('row').nth(1), 'the change in the review').toHaveText(/AKIA1\s+AKIA2/, { useInnerText: true })
   await both(page, 'review')
@@ -214,7 +214,7 @@ export async function manifest() {
   for (const want of ['kind: VaultSecret', "namespace: 'longhorn-system'", "role: 'longhorn-role'", "path: 'secret/storage/longhorn-r2'", "version: '2'"]) {
     await expect(shown, 'the manifest').toContainText(want)
   }
-  await lacksText(shown, 'AKIA', 'the manifest holds a value')
+  await concealed(shown.filter({ hasText: 'AKIA' }), 'the manifest holds a value')
   await both(page, 'use-it')
   const command = (await page.getByLabel('Command line', { exact: true }).innerText()).split(' ').slice(1)
   check((await vault(...command)).includes('AKIA1'), 'the command does not show the secret')

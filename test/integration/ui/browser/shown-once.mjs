@@ -1,7 +1,7 @@
 // The UI asks before it loses a secret that is shown once, until the user has copied or downloaded it.
 import { confirm } from './destroy.mjs'
 import { click, fill, look, withMount } from './forms.mjs'
-import { absent, api, enter, eventually, expect, keys, signIn, tokenWith } from './lib.mjs'
+import { absent, api, concealed, enter, eventually, expect, keys, signIn, tokenWith } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
 import { field, openForm } from './records.mjs'
 
@@ -96,7 +96,7 @@ export const nextUser = () => withCa('next', async () => {
     await page.clock.fastForward(16 * 60_000)
     await signIn(page, other)
     await page.getByText('This page belongs to another user').waitFor()
-    await absent(key, 'keys that the other user sees')
+    await concealed(key, 'keys that the other user sees')
   }
   await fill(page, { 'Common name': 'app.example.com' })
   await click(page, 'button', 'Issue')
