@@ -40,9 +40,12 @@ comma      := ,
 SUITE_TAGS := integration,$(subst $() ,$(comma),$(SUITES))
 ALL_TAGS   := $(SUITE_TAGS),release
 
-# The race detector runs on the cluster's packages, and on the other packages whose code or tests start goroutines.
-CONCURRENT = ./internal/cluster/... $(sort $(patsubst %/,./%,$(dir $(shell git grep --untracked -lE '^\s*go |\.Go\b|\.AfterFunc\b' -- '*.go' ':!test' ':!build' ':!internal/cluster'))))
-RACE_CORE := ./internal/storage/% ./internal/cluster/% ./internal/request/gateway
+# The race detector runs on the cluster, the agent, and the other packages whose code or tests start goroutines.
+GOROUTINES = $(or $(shell git grep --untracked --no-color -lE '^\s*go |\.Go\b|\.AfterFunc\b' -- '*.go' \
+	':!test' ':!build' ':!internal/cluster' ':!internal/agent'),$(error The race targets need a git checkout))
+CONCURRENT = ./internal/cluster/... ./internal/agent/... $(sort $(patsubst %/,./%,$(dir $(GOROUTINES))))
+RACE_CORE  = $(filter ./internal/storage/% ./internal/cluster/% ./internal/request/gateway,$(CONCURRENT))
+RACE_SUITE = $(filter-out $(RACE_CORE),$(filter ./internal/% ./auth/% ./operator/eventstream,$(CONCURRENT)))
 
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
@@ -101,7 +104,7 @@ test-integration: ; @.ci/suite integration
 test-pods: ## run the guides and runbooks on Kubernetes nodes, and break those nodes
 	@.ci/suite pods
 
-test-ui: ## use every page of the web UI in a browser
+test-ui: ui ## rebuild the web UI, and run the browser steps that CI leaves out
 	@.ci/suite ui
 
 test-charts: ## test the Helm charts, images and packages
@@ -117,10 +120,10 @@ test-services: ## test with real databases, directories, key stores and plugins
 	@.ci/suite services
 
 test-race: need-root ## run the race detector on the rest of the server, and on the agent
-	@$(WITH_TOOLS) .ci/race race $(SUITE_TAGS) $(filter-out $(RACE_CORE),$(filter ./internal/% ./auth/% ./operator/eventstream,$(CONCURRENT)))
+	@$(WITH_TOOLS) .ci/race race $(SUITE_TAGS) $(RACE_SUITE)
 
 test-race-core:
-	@.ci/race race-core integration $(filter $(RACE_CORE),$(CONCURRENT))
+	@.ci/race race-core $(SUITE_TAGS) $(RACE_CORE)
 
 test-all: need-root test test-rest ## run make test, make test-core, and all the suites above
 
@@ -128,13 +131,14 @@ test-rest: need-root
 	@$(MAKE) $(EACH) test-core $(SUITES:%=test-%) test-race
 
 test-release: export STRONGROOM_UI_AXE = all
+test-release: export STRONGROOM_RACE = all
 test-release: test-all test-extra ## run make test-all, then the tests with other projects, more race tests, fuzzing, simulation, lifecycle and chaos
 
 test-extra: need-root
 	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle chaos
 
 test-race-extra:
-	@.ci/race race-extra $(ALL_TAGS) $(CONCURRENT)
+	@.ci/race race-extra $(SUITE_TAGS) $(filter-out $(RACE_CORE) $(RACE_SUITE),$(CONCURRENT))
 
 test-release-tag:
 	@$(WITH_VAULT) .ci/suite release -tags $(ALL_TAGS) -p 1 -timeout 60m
@@ -157,7 +161,7 @@ vet:
 lint: lint-go lint-ui ## run gofmt, vet and staticcheck on all Go code, and the web UI's type check, linter and unit tests
 
 lint-go: vet
-	@! git grep --untracked '^//go:build' -- '*_test.go' | grep -vE ':build (!?race|$(subst $(comma),|,$(ALL_TAGS)))$$' || \
+	@! git grep --untracked --no-color '^//go:build' -- '*_test.go' | grep -vE ':build (!?race|$(subst $(comma),|,$(ALL_TAGS)))$$' || \
 		{ echo 'No target runs these tests: use one of the tags $(ALL_TAGS).' >&2; exit 1; }
 	go vet -tags $(ALL_TAGS) ./...
 	GOGC=400 go run $(STATICCHECK) -tags $(ALL_TAGS) ./...

@@ -8,7 +8,7 @@ jobs:
   test: # includes make test and govulncheck
     uses: ./.github/workflows/test.yaml
     with:
-      targets: test-rest test-race-extra
+      targets: test-rest test-race-extra STRONGROOM_RACE=all
   release:
     needs: test
     runs-on: ubuntu-24.04

@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"syscall"
 	"time"
 )
+
+// lockFile is not below TMPDIR, because each suite has its own.
+const lockFile = "/tmp/strongroom-apt.lock"
 
 // patience is how long others may take with what they install.
 const patience = 5 * time.Minute
@@ -63,7 +65,7 @@ func Freeze() (*os.File, error) { return acquire(syscall.LOCK_SH) }
 
 // acquire waits for other tests that use apt. Closing the file releases the lock.
 func acquire(mode int) (*os.File, error) {
-	lock, err := os.OpenFile(filepath.Join(os.TempDir(), "strongroom-apt.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := os.OpenFile(lockFile, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,0 @@
-//go:build !race || release
-
-package race
-
-const skipsSlowTests = false
