@@ -45,6 +45,7 @@ type release struct {
 	seal   string // the configuration of the auto seal; without it, key shares unseal the node
 
 	stored time.Time // when the release wrote the data; the TTLs of its tokens count from then
+	lacks  string    // the title of a section in expected.txt whose data was written after the backup
 }
 
 var storedAt = map[string]time.Time{
@@ -245,6 +246,9 @@ func (r *release) replay(t *testing.T) {
 	hasEnvelope := true
 	for _, section := range sections {
 		title, want, _ := strings.Cut(section, "\n")
+		if title == r.lacks {
+			continue
+		}
 		if title == firstAddition {
 			hasEnvelope = false
 		}

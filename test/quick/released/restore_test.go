@@ -54,13 +54,15 @@ func TestScheduledBackupsOfB1d21557(t *testing.T) {
 
 // The scheduled backup of a release's data is listed, verified and restored.
 func TestBackupsOfReleases(t *testing.T) {
-	for _, backup := range []struct{ commit, schedule, records string }{
-		{"b1d21557", "dir", "1364 records"},
-		{"c61b628d", "local", "1379 records"},
+	for _, backup := range []struct{ commit, schedule, records, lacks string }{
+		{"b1d21557", "dir", "1364 records", ""},
+		{"c61b628d", "local", "1379 records", "vault read sys/quotas/rate-limit/wide"},
 	} {
 		t.Run(backup.commit, func(t *testing.T) {
 			t.Parallel()
-			testBackup(t, load(t, backup.commit), backup.schedule, backup.records)
+			r := load(t, backup.commit)
+			r.lacks = backup.lacks
+			testBackup(t, r, backup.schedule, backup.records)
 		})
 	}
 }
