@@ -104,7 +104,8 @@ test-integration: ; @.ci/suite integration
 test-pods: ## run the guides and runbooks on Kubernetes nodes, and break those nodes
 	@.ci/suite pods
 
-test-ui: ui ## rebuild the web UI, and run the browser steps that CI leaves out
+test-ui: need-root ## rebuild the web UI, and run the browser steps that CI leaves out
+	@$(WITH_TOOLS) $(MAKE) --no-print-directory ui
 	@.ci/suite ui
 
 test-charts: ## test the Helm charts, images and packages

@@ -30,3 +30,11 @@ func TestSetupDoesNotWaitForTheOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestSetupWaitsAfterAFailedDiskReading(t *testing.T) {
+	unreadable := doctor.Finding{Code: "disk_space", Severity: doctor.Unknown}
+	report := doctor.Report{Checks: []doctor.Check{{Findings: []doctor.Finding{unreadable}}}}
+	if onlyOwnerCanFix(report, false) {
+		t.Error("setup stops waiting, although the next reading can succeed")
+	}
+}

@@ -1,6 +1,6 @@
 // Who may do what: policies, tokens, entities, and the keys that work for them.
 import { confirm } from './destroy.mjs'
-import { absent, ada as login, api, both, check, enter, equal, eventually, expect, keys, narrowWindow, nodes, retype, settled, until, vault } from './lib.mjs'
+import { absent, ada as login, api, both, check, concealed, enter, equal, eventually, expect, keys, narrowWindow, nodes, retype, settled, until, vault } from './lib.mjs'
 
 const text = (page) => page.getByRole('textbox', { name: 'Text of the policy' })
 const denied = async (promise) => check(await promise.then(() => false, (e) => / 40[03] /.test(e.message)), 'it was not refused')
@@ -287,7 +287,7 @@ export async function transit() {
   await datakey.form.getByLabel('Size').selectOption('512 bits')
   await datakey.run()
   equal(Buffer.from((await api('POST', 'transit/decrypt/orders', { ciphertext: await datakey.text(/^vault:v2:/) })).data.plaintext, 'base64').length, 64, 'bytes of the data key')
-  await absent(datakey.panel.getByText('Key, in base64'), 'keys that were shown unasked')
+  await concealed(datakey.panel.getByText('Key, in base64'), 'keys that were shown unasked')
   await datakey.form.getByText('Also show the key in plain text').click()
   await datakey.run()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click() // the first data key was not saved
