@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 // Stop reaches a grandchild whether or not the child has its own process group. When the agent runs in a terminal, the child
@@ -60,6 +61,7 @@ func awaitLine(t *testing.T, file string) string {
 // If the command runs in a shell, SIGHUP goes to the application, unless the shell traps SIGHUP. The signal kills neither the shell
 // nor a worker.
 func TestForwardToAShellLine(t *testing.T) {
+	testenv.CatchSIGHUP(t)
 	for line, want := range map[string]string{
 		"sh app; true": "app",
 		"exec sh app":  "app",

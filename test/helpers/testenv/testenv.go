@@ -3,7 +3,9 @@ package testenv
 
 import (
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
@@ -20,6 +22,13 @@ func Reset() {
 		name, value, _ := strings.Cut(entry, "=")
 		os.Setenv(name, value)
 	}
+}
+
+// CatchSIGHUP lets the test's child processes receive SIGHUP. Under nohup, they would inherit that it is ignored.
+func CatchSIGHUP(t testing.TB) {
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGHUP)
+	t.Cleanup(func() { signal.Stop(caught) })
 }
 
 // Main is the TestMain of a package that uses Vault's client library or a cloud's SDK.

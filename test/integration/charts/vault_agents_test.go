@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 // secretServer is a real server that the service account default/default logs in to.
@@ -221,6 +222,7 @@ func testAgents(c control, s secretServer) {
 	})
 	run("revocation", annotations{"agent-revoke-on-shutdown": "true"}, func(b *sandbox) { testRevocation(b, s) })
 	run("pkill", annotations{"agent-inject-secret-db": "secret/data/app", "agent-share-process-namespace": "true", "agent-inject-command-db": "pkill -HUP app"}, func(b *sandbox) {
+		testenv.CatchSIGHUP(b)
 		b.start().await("/app.log", "reloaded\n")
 		s.put(b.T, "second")
 		b.await("/app.log", "reloaded\nreloaded\n")

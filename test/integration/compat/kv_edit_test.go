@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/terminal"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 // expectOutput types commands, and checks that the output has each of wants.
@@ -65,6 +66,7 @@ func unreliableProxy(t *testing.T, s *server) string {
 }
 
 func TestTerminalEdit(t *testing.T) {
+	testenv.CatchSIGHUP(t)
 	t.Parallel()
 	s := startDev(t)
 	s.shell(t, "vault secrets enable -path=v1 kv; vault secrets enable -path=upgraded kv")

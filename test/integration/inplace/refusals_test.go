@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,6 +16,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
@@ -102,8 +102,7 @@ func TestLostResponseSaysHowToLearnTheOutcome(t *testing.T) {
 
 func TestHangupRemovesTheUnpackedArchive(t *testing.T) {
 	t.Parallel()
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP) // under nohup, the command would inherit that it is ignored
-	defer signal.Reset(syscall.SIGHUP)
+	testenv.CatchSIGHUP(t)
 	s, n := onFile(t)
 	temp := t.TempDir()
 	isEmpty := func() bool {
