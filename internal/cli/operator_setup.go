@@ -153,9 +153,6 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 			return err
 		}
 
-		if fewReplicas && report.Status == doctor.Warning { // the warning about too few replicas is permanent
-			return nil
-		}
 		if onlyOwnerCanFix(report, fewReplicas) {
 			return nil
 		}

@@ -127,23 +127,28 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 	return nil
 }
 
-// onlyOwnerCanFix reports whether waiting is useless: the owner must confirm or move the bucket, free a disk, or add replicas.
+// onlyOwnerCanFix reports whether waiting is useless, because the owner must act on every finding.
 func onlyOwnerCanFix(report doctor.Report, fewReplicas bool) bool {
-	permanent := []string{"backup_location_unconfirmed", "backup_missing", "disk_space"}
-	if fewReplicas {
-		permanent = append(permanent, "too_few_nodes")
-	}
-
 	found := false
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
-			if f.Severity == doctor.Unknown || !slices.Contains(permanent, f.Code) {
+			if !needsOwner(f, fewReplicas) {
 				return false
 			}
 			found = true
 		}
 	}
 	return found
+}
+
+func needsOwner(f doctor.Finding, fewReplicas bool) bool {
+	if f.Severity == doctor.Unknown {
+		return false
+	}
+	if fewReplicas && f.Severity == doctor.Warning { // the warning about too few nodes never goes away
+		return true
+	}
+	return slices.Contains([]string{"backup_location_unconfirmed", "backup_missing", "disk_space"}, f.Code)
 }
 
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {

@@ -9,32 +9,32 @@ import (
 
 func TestSetupDoesNotWaitForTheOwner(t *testing.T) {
 	for _, test := range []struct {
-		codes       string
+		findings    string
 		fewReplicas bool
 		want        bool
 	}{
-		{"backup_location_unconfirmed", false, true},
-		{"backup_missing", false, true},
-		{"disk_space", false, true},
-		{"disk_space too_few_nodes", true, true},
-		{"disk_space too_few_nodes", false, false},
-		{"backup_missing backup_not_rehearsed", false, false},
-		{"backup_location_unconfirmed too_few_nodes", false, false},
+		{"warning:backup_location_unconfirmed", false, true},
+		{"critical:backup_missing", false, true},
+		{"warning:disk_space", false, true},
+		{"unknown:disk_space", false, false},
+		{"unknown:disk_space warning:too_few_nodes", true, false},
+		{"warning:disk_space warning:too_few_nodes", true, true},
+		{"warning:disk_space warning:too_few_nodes", false, false},
+		{"warning:audit_missing warning:too_few_nodes", true, true},
+		{"critical:disk_space warning:audit_missing warning:too_few_nodes", true, true},
+		{"critical:backup_stale warning:too_few_nodes", true, false},
+		{"warning:backup_missing unknown:backup_not_rehearsed", false, false},
+		{"warning:backup_location_unconfirmed warning:too_few_nodes", false, false},
 	} {
 		var report doctor.Report
-		for _, code := range strings.Fields(test.codes) {
-			report.Checks = append(report.Checks, doctor.Check{Status: doctor.Warning, Findings: []doctor.Finding{{Code: code}}})
+		for finding := range strings.FieldsSeq(test.findings) {
+			severity, code, _ := strings.Cut(finding, ":")
+			found := doctor.Finding{Code: code, Severity: doctor.Status(severity)}
+			report.Checks = append(report.Checks, doctor.Check{Findings: []doctor.Finding{found}})
 		}
+
 		if got := onlyOwnerCanFix(report, test.fewReplicas); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}
-	}
-}
-
-func TestSetupWaitsAfterAFailedDiskReading(t *testing.T) {
-	unreadable := doctor.Finding{Code: "disk_space", Severity: doctor.Unknown}
-	report := doctor.Report{Checks: []doctor.Check{{Findings: []doctor.Finding{unreadable}}}}
-	if onlyOwnerCanFix(report, false) {
-		t.Error("setup stops waiting, although the next reading can succeed")
 	}
 }
