@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 const (
@@ -118,6 +119,8 @@ func TestRerunLeavesOneKit(t *testing.T) {
 // abandon runs a command with closed outputs, and signals it while the response from path is in flight.
 func (p *pod) abandon(t *testing.T, command, path string) {
 	t.Helper()
+	testenv.CatchSIGHUP(t)
+
 	server, err := url.Parse(p.Nodes[0].Addr)
 	if err != nil {
 		t.Fatal(err)
