@@ -131,6 +131,9 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 func onlyOwnerCanFix(report doctor.Report, fewReplicas bool) bool {
 	found := false
 	for _, check := range report.Checks {
+		if check.Status == doctor.Unknown { // it lists no finding if a node that is still joining explains it
+			return false
+		}
 		for _, f := range check.Findings {
 			if !needsOwner(f, fewReplicas) {
 				return false
@@ -145,7 +148,7 @@ func needsOwner(f doctor.Finding, fewReplicas bool) bool {
 	if f.Severity == doctor.Unknown {
 		return false
 	}
-	if fewReplicas && f.Severity == doctor.Warning { // the warning about too few nodes never goes away
+	if fewReplicas && f.Severity == doctor.Warning { // such a cluster may always have a warning
 		return true
 	}
 	return slices.Contains([]string{"backup_location_unconfirmed", "backup_missing", "disk_space"}, f.Code)

@@ -38,3 +38,13 @@ func TestSetupDoesNotWaitForTheOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestSetupWaitsForAJoiningNode(t *testing.T) {
+	report := doctor.Report{Checks: []doctor.Check{
+		{Status: doctor.Warning, Findings: []doctor.Finding{{Code: "node_sealed", Severity: doctor.Warning}}},
+		{Status: doctor.Unknown, Causes: []string{"node_sealed"}},
+	}}
+	if onlyOwnerCanFix(report, true) {
+		t.Error("setup stops waiting, although the second node has not been checked")
+	}
+}
