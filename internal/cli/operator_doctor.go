@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 func doctorCommand() *command {
@@ -62,7 +62,9 @@ func doctorExitError(report doctor.Report) error {
 // fetchReport returns the server's report, or else one that says why there is none.
 func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
 	var resp struct{ Data doctor.Report }
-	err := requestJSON(ctx, client, http.MethodGet, "sys/doctor", nil, &resp)
+	var header http.Header
+	recording := client.WithResponseCallbacks(func(r *api.Response) { header = r.Header })
+	err := requestJSON(ctx, recording, http.MethodGet, "sys/doctor", nil, &resp)
 	if isInterceptedRequest(err) {
 		return resp.Data, err
 	}
@@ -76,12 +78,12 @@ func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error)
 	advice := strings.Replace(hint(err), "\n\n", ". ", 1)
 	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + advice)}
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
-		describeRefusal(ctx, client, refused, &o)
+		describeRefusal(ctx, client, refused, header, &o)
 	}
 	return o.Report(time.Now()), nil
 }
 
-func describeRefusal(ctx context.Context, client *api.Client, refused *api.ResponseError, o *doctor.Outage) {
+func describeRefusal(ctx context.Context, client *api.Client, refused *api.ResponseError, header http.Header, o *doctor.Outage) {
 	text := strings.Join(refused.Errors, "; ")
 	switch refused.StatusCode {
 	case http.StatusForbidden:
@@ -93,24 +95,29 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	}
 
 	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
-	o.NoLeader = strings.Contains(text, "active cluster node not found")
-	o.AuditFails = strings.Contains(text, "no audit device could record")
-	o.Sealed = strings.Contains(text, "Vault is sealed") // behind a load balancer, the status may come from another node
-	o.FullDisk = findFullDisk(strings.Split(text, ". "))
+	outage, isTyped := health.OutageIn(header)
+	o.Outage = outage
+	if !isTyped {
+		o.Outage = parseEarlierOutage(text, nil)
+	}
 
 	status, err := fetchStatus(ctx, client)
 	if err != nil {
 		return
 	}
 
-	o.FullDisk = cmp.Or(findFullDisk(status.Warnings), o.FullDisk)
-	warnings := strings.Join(status.Warnings, " ")
-	o.Damaged = strings.Contains(warnings, "a data file is damaged")
-	o.RefusesLeader = strings.Contains(warnings, "the leader's data was refused")
+	if !isTyped {
+		o.Outage = parseEarlierOutage(text, status.Warnings)
+	}
+	if !isTyped && status.Fault != nil {
+		o.Faults = []health.Fault{*status.Fault}
+	}
+	if status.Sealed { // the reverse proves nothing: behind a load balancer, the status may come from another node
+		o.Reason = health.Sealed
+	}
 
 	o.Uninitialized = !status.Initialized
 	o.Removed = status.RemovedFromCluster != nil && *status.RemovedFromCluster
-	o.Sealed = o.Sealed || status.Sealed
 	o.Keys = doctor.Keys{
 		Shares:       status.N,
 		Threshold:    status.T,
@@ -124,14 +131,28 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	}
 }
 
-// findFullDisk returns the sentence that reports a full disk, or "".
-func findFullDisk(sentences []string) string {
-	for _, s := range sentences {
-		if strings.Contains(s, "disk is full") {
-			return s
+// parseEarlierOutage reads the error and the warnings of c61b628d and earlier releases, which send no typed facts.
+func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
+	switch {
+	case strings.Contains(text, "Vault is sealed"):
+		o.Reason = health.Sealed
+	case strings.Contains(text, "active cluster node not found"):
+		o.Reason = health.NoActiveNode
+	case strings.Contains(text, "no audit device could record"):
+		o.Reason = health.NotAudited
+	}
+
+	sentences := slices.Concat(warnings, strings.Split(text, ". "))
+	for phrase, kind := range map[string]health.Kind{
+		"disk is full":                  health.DiskFull,
+		"a data file is damaged":        health.DataDamaged,
+		"the leader's data was refused": health.LeaderRefused,
+	} {
+		if i := slices.IndexFunc(sentences, func(s string) bool { return strings.Contains(s, phrase) }); i >= 0 {
+			o.Faults = append(o.Faults, health.Fault{Kind: kind, Message: sentences[i]})
 		}
 	}
-	return ""
+	return o
 }
 
 // formatReport prints each fix once. Fixes are not wrapped, so that they can be copied.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 func statusCommand() *command {
@@ -16,7 +18,8 @@ func statusCommand() *command {
 		usage: "[options]", output: formatted,
 		help: `
 Prints whether the server is sealed, and its role in the cluster. The command needs no token. The exit code is 0 if
-the server is unsealed, 2 if it is sealed, and 1 on an error.
+the server is unsealed, 2 if it is sealed, and 1 on an error. A server that can neither write nor forward requests
+counts as an error.
 
 If there are several seals, or if the only seal fails, the command also prints each seal's health on this server. If
 you add, remove or change a seal, that seal is marked as pending until "vault operator seals apply" completes. An
@@ -31,6 +34,9 @@ unhealthy seal does not change the exit code.`,
 			}
 			if status.Sealed {
 				return silent(2)
+			}
+			if status.Unavailable { // readiness probes run this command
+				return usagef("This server can neither write nor forward requests. Run \"vault operator doctor\".")
 			}
 			return nil
 		}),
@@ -71,6 +77,8 @@ type sealStatus struct {
 	Restore              *restoreStatus `json:"restore,omitempty"`
 	SharesUnseal         *bool          `json:"shares_unseal,omitempty"`
 	Seals                []sealHealth   `json:"seals,omitempty"`
+	Fault                *health.Fault  `json:"fault,omitempty"`
+	Unavailable          bool           `json:"unavailable,omitempty"`
 	HAEnabled            bool           `json:"ha_enabled"`
 	IsSelf               bool           `json:"is_self,omitempty"`
 	ActiveTime           time.Time      `json:"active_time"`

@@ -16,6 +16,8 @@ func (f Facts) checkAudit(c *Check) {
 		case m.Data.Diverged:
 			c.addEffect("data_mismatch", Unknown, "node_not_checked", rerun+"  # after you have replaced the node",
 				"Node %s cannot test its audit devices while its data differs", m.ID)
+		case !m.Local.AuditChecked && m.hasStorageFault():
+			c.addEffect(m.defectCause(), Unknown, "not_checked", rerun, "Node %s cannot test its audit devices during a storage fault", m.ID)
 		case !m.Local.AuditChecked:
 			c.add(Unknown, "not_checked", rerun, "Node %s could not test its audit devices", m.ID)
 		case len(m.Local.Audit) == 0:
@@ -77,7 +79,7 @@ func (f Facts) checkAuditDevices(c *Check) {
 
 // auditOnlyLacksSpace reports whether a full disk explains all of the member's audit errors.
 func (m Member) auditOnlyLacksSpace() bool {
-	hasOtherError := func(d AuditDevice) bool { return d.fails() && !strings.Contains(d.Error, "no space left on device") }
+	hasOtherError := func(d AuditDevice) bool { return d.fails() && !d.DiskFull }
 	return m.hasFullDisk() && !slices.ContainsFunc(m.Local.Audit, hasOtherError)
 }
 

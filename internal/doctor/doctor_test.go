@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/shirou/gopsutil/v4/disk"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 func healthy(nodes int) Facts {
@@ -53,7 +55,7 @@ func TestFindings(t *testing.T) {
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Differs = true }},
 		{"warning data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
-		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Local.StorageFault = "full" }},
+		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Message: "of an earlier release"} }},
 		{"critical data_damaged", 3, func(_ *Facts, m *Member) { m.Local.Files.Damage = "rot" }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Unverified = "running" }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Age = 25 * time.Hour }},
@@ -196,7 +198,9 @@ func TestMismatchWithAMissingMember(t *testing.T) {
 }
 
 func TestNothingIsOKInAnOutage(t *testing.T) {
-	for _, o := range []Outage{{}, {Sealed: true}, {NoLeader: true}, {AuditFails: true}, {Denied: true}, {Removed: true}, {Uninitialized: true}} {
+	for _, o := range []Outage{{},
+		{Outage: health.Outage{Reason: health.Sealed}}, {Outage: health.Outage{Reason: health.NoActiveNode}},
+		{Outage: health.Outage{Reason: health.NotAudited}}, {Denied: true}, {Removed: true}, {Uninitialized: true}} {
 		for _, c := range o.Report(time.Now()).Checks {
 			if c.Status.Rank() < Unknown.Rank() {
 				t.Errorf("%+v: %s is %s", o, c.ID, c.Status)
@@ -240,7 +244,7 @@ func TestDiskWarnsBeforeEviction(t *testing.T) {
 
 // Advice about a lost quorum would lead the owner to recover the cluster from this node's data.
 func TestRefusedLeaderIsNoLostQuorum(t *testing.T) {
-	report := Outage{NoLeader: true, RefusesLeader: true}.Report(time.Now())
+	report := Outage{Outage: health.Outage{Reason: health.NoActiveNode, Faults: []health.Fault{{Kind: health.LeaderRefused}}}}.Report(time.Now())
 
 	findings := report.Check(Nodes).Findings
 	if len(findings) != 1 || !strings.Contains(findings[0].Message, "reverted") {

@@ -3,6 +3,8 @@ package doctor
 import (
 	"net/netip"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 // Facts is what the active node has found out about its cluster.
@@ -40,6 +42,7 @@ type Member struct {
 	Outdated             bool          // its release has no Local
 	Skew                 time.Duration // a lower bound of its clock's distance from the active node's
 	Local                *Local        // nil if it sent none
+	Fault                *health.Fault // after a test write; that of an earlier release has no Kind
 	Data                 Data
 }
 
@@ -77,7 +80,6 @@ type Local struct {
 	ConfigInvalid  bool          `json:"config_invalid"`
 	ConfigChanges  []string      `json:"config_changes"` // settings on disk that it has not applied
 	DataMissing    bool          `json:"data_missing"`   // its open files are no longer in the data directory
-	StorageFault   string        `json:"storage_fault"`  // why it should not lead
 	AuditChecked   bool          `json:"audit_checked"`
 	Audit          []AuditDevice `json:"audit"`
 	AuditDiscards  []string      `json:"audit_discards"` // the paths of the devices that keep no records
@@ -116,6 +118,7 @@ type Seal struct {
 type AuditDevice struct {
 	Path        string `json:"path"`
 	Error       string `json:"error"`
+	DiskFull    bool   `json:"disk_full"`   // the cause of Error; earlier releases omit it
 	Unconfirmed bool   `json:"unconfirmed"` // a write succeeds even if nothing receives it
 }
 
@@ -190,6 +193,8 @@ func (f Facts) requireLocalFacts(c *Check) (members []Member) {
 		switch {
 		case m.Local != nil:
 			members = append(members, m)
+		case m.Fault.IsVolumeDown():
+			c.addEffect("volume_unwritable", Unknown, "node_not_checked", rerun, "Node %s cannot be checked until its volume works", m.ID)
 		case m.Outdated:
 			c.addEffect("version_mismatch", Unknown, "node_not_checked", f.commands().upgrade(m),
 				"Node %s cannot be checked, because it runs an earlier release", m.ID)

@@ -3,7 +3,8 @@ package doctor
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 func (f Facts) checkNodes(c *Check) {
@@ -70,11 +71,15 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorumText strin
 	case !m.Responds:
 		c.add(severity, "node_unreachable", cmd.start(m), "Node %s is unreachable at %s, so %s", m.ID, m.Address, quorumText)
 		return
+	case m.Fault.IsVolumeDown():
+		c.add(Critical, "volume_unwritable", cmd.remount(m),
+			"On node %s, %s, so %s. It reports: %s", m.ID, m.Fault.Kind.Problem(), quorumText, m.Fault.Message)
+		return
 	case m.Sealed:
 		c.add(severity, "node_sealed", cmd.unseal(m, ""), "Node %s is sealed, so %s", m.ID, quorumText)
 	case m.hasStorageFault():
 		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m),
-			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorumText, m.Local.StorageFault)
+			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorumText, m.Fault.Message)
 	case m.defect() != "":
 		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorumText)
 	case m.Autopilot == Warning:
@@ -115,7 +120,7 @@ func (m Member) cannotReach(other Member) bool {
 	return other.Responds && m.Local != nil && slices.Contains(m.Local.Unreachable, other.ID)
 }
 
-func (m Member) hasStorageFault() bool { return m.Local != nil && m.Local.StorageFault != "" }
+func (m Member) hasStorageFault() bool { return m.Fault.IsStorage() }
 
 func (m Member) hasFullDisk() bool {
 	return slices.ContainsFunc(m.Local.Disks, func(d Reading) bool { return d.Status == Critical })
@@ -124,12 +129,12 @@ func (m Member) hasFullDisk() bool {
 // defect says why a running member could not take over, or is "".
 func (m Member) defect() string {
 	switch l := m.Local; {
+	case m.hasStorageFault():
+		return "has a storage fault"
 	case l == nil:
 		return ""
 	case l.DataMissing:
 		return "has lost its data directory"
-	case l.StorageFault != "":
-		return "has a storage fault"
 	case len(l.Audit) > 0 && !slices.ContainsFunc(l.Audit, func(d AuditDevice) bool { return d.Error == "" }):
 		return "cannot serve without a working audit device"
 	}
@@ -137,20 +142,26 @@ func (m Member) defect() string {
 }
 
 // defectCause returns the code under which another check reports the member's defect, or "".
-// A low disk may not be the reason for a storage fault, so it explains only an error that says so.
+// A low disk may not be the reason for a storage fault, so it explains only a fault of that kind.
 func (m Member) defectCause() string {
 	l := m.Local
 	switch {
+	case m.Fault.HasKind(health.DataDiverged, health.DataForked):
+		return "data_mismatch"
+	case l == nil:
+		return ""
 	case l.DataMissing:
 		return "storage_missing"
-	case l.StorageFault == "": // the only other defect is that all audit devices fail
+	case !m.hasStorageFault(): // the only other defect is that all audit devices fail
 		if m.auditOnlyLacksSpace() {
 			return "disk_space"
 		}
 		return "audit_failing"
+	case l.Files != nil && l.Files.Forbidden != "":
+		return "data_permissions"
 	case l.Files != nil && l.Files.Damage != "":
 		return "data_damaged"
-	case m.hasFullDisk() && strings.Contains(l.StorageFault, "disk is full"):
+	case m.hasFullDisk() && m.Fault.HasKind(health.DiskFull):
 		return "disk_space"
 	}
 	return ""

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 func TestOneCauseGivesOneFinding(t *testing.T) {
@@ -21,7 +23,8 @@ func TestOneCauseGivesOneFinding(t *testing.T) {
 		{"data_mismatch", Audit, Unknown, func(m *Member) { m.Data.Diverged = true }},
 		{"storage_missing", Nodes, Critical, func(m *Member) { m.Local.DataMissing = true }},
 		{"audit_failing", Nodes, Critical, func(m *Member) { m.Local.Audit[0].Error = "gone" }},
-		{"data_damaged", Nodes, Critical, func(m *Member) { m.Local.StorageFault, m.Local.Files.Damage = "rot", "rot" }},
+		{"data_damaged", Nodes, Critical, func(m *Member) { m.Fault, m.Local.Files.Damage = &health.Fault{Kind: health.DataDamaged}, "rot" }},
+		{"volume_unwritable", Power, Unknown, func(m *Member) { m.Fault, m.Local = &health.Fault{Kind: health.DiskStalled, Unwritable: true}, nil }},
 	} {
 		f := healthy(3)
 		c.change(&f.Members[1])
@@ -69,17 +72,19 @@ func TestQuorumOnOneMachine(t *testing.T) {
 func TestFullAuditDiskIsOneFinding(t *testing.T) {
 	const full = "/data/audit.log: no space left on device"
 	for _, c := range []struct {
-		want, auditError, storageFault string
-		disk                           Status
+		want, auditError string
+		fault            *health.Fault
+		disk             Status
 	}{
-		{"critical disk_space", full, "a disk is full", Critical},
-		{"critical disk_space", full, "", Critical},
-		{"critical audit_failing, critical disk_space", "permission denied", "", Critical},
-		{"critical audit_failing, warning disk_space", full, "", Warning},
+		{"critical disk_space", full, &health.Fault{Kind: health.DiskFull}, Critical},
+		{"critical disk_space", full, nil, Critical},
+		{"critical audit_failing, critical disk_space", "permission denied", nil, Critical},
+		{"critical audit_failing, warning disk_space", full, nil, Warning},
 	} {
 		f := healthy(3)
 		l := f.Members[1].Local
-		l.Audit[0].Error, l.StorageFault = c.auditError, c.storageFault
+		l.Audit[0].Error, l.Audit[0].DiskFull = c.auditError, c.auditError == full
+		f.Members[1].Fault = c.fault
 		l.Disks = []Reading{{Status: c.disk}}
 
 		if r := Evaluate(f); codes(r) != c.want || r.Check(Audit).Status != Critical {

@@ -1,18 +1,25 @@
 package doctor
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/health"
+)
 
 // Outage is what anyone can learn from a node that cannot serve the report. Such a node cannot check a token either.
 type Outage struct {
+	health.Outage // what the node has sent with its refusal
+
 	Address                        string
 	Err                            error // the cause, if no other field has it
-	Uninitialized, Removed, Sealed bool
-	NoLeader, AuditFails, Denied   bool
-	Damaged                        bool      // a data file of this node
-	RefusesLeader                  bool      // its data is from another history, with more voters
+	Uninitialized, Removed, Denied bool
 	Keys                           Keys      // zero if unknown
 	FailingSeals                   []Reading // of this node
-	FullDisk                       string    // the server's sentence about a full disk, or ""
+}
+
+func (o Outage) hasFault(kind health.Kind) bool {
+	return slices.ContainsFunc(o.Faults, func(f health.Fault) bool { return f.Kind == kind })
 }
 
 // NeedsReport is the message for each question that an Outage says nothing about.
@@ -23,6 +30,8 @@ func (o Outage) Report(now time.Time) Report {
 	r := newReport(now)
 	address := " -address=" + quote(o.Address)
 	nodes, power := r.Check(Nodes), r.Check(Power)
+	isSealed, hasNoLeader := o.Reason == health.Sealed, o.Reason == health.NoActiveNode
+	isVolumeDown := slices.ContainsFunc(o.Faults, func(f health.Fault) bool { return f.IsVolumeDown() })
 
 	switch {
 	case o.Removed:
@@ -30,27 +39,29 @@ func (o Outage) Report(now time.Time) Report {
 			"This node was removed from the cluster")
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # then join, restore or initialize it", "This node has no data")
-	case o.RefusesLeader:
+	case o.hasFault(health.LeaderRefused):
 		nodes.add(Critical, "no_leader",
 			"vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#volume-snapshots",
-			"This node refuses different data from a leader with fewer voters, probably because a volume was reverted")
-	case o.Damaged && o.Sealed: // the damage may be in its keys
+			"A node refuses different data from a leader with fewer voters, probably because a volume was reverted")
+	case isSealed && o.hasFault(health.DataDamaged): // the damage may be in its keys
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook,
 			"This node is sealed, and may be unable to read its keys")
-	case o.Sealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:
+	case isSealed && o.Keys.Auto && !o.Keys.SharesUnseal && o.FailingSeals != nil:
 		nodes.add(Critical, "node_sealed", "vault status"+address+"  # says how to repair the seal",
 			"This node stays sealed until one of its seals works")
-	case o.Sealed:
+	case isSealed:
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address,
 			"This node is sealed, and only an unsealed node has the whole report")
-	case o.NoLeader && o.FullDisk != "":
+	case hasNoLeader && isVolumeDown:
+		nodes.add(Critical, "no_leader", rerun, "There is no active node, because too few nodes are running and can write")
+	case hasNoLeader && o.hasFault(health.DiskFull):
 		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
-	case o.NoLeader:
+	case hasNoLeader:
 		nodes.add(Critical, "no_leader",
 			"vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md\n"+
 				"# If a node's log reports different data: "+dataRunbook,
 			"There is no active node, because this node cannot reach a quorum")
-	case o.AuditFails:
+	case o.Reason == health.NotAudited:
 		r.Check(Audit).add(Critical, "audit_failing",
 			"vault operator diagnose -config=<CONFIG_FILE>  # on the active node, whose log has each device's error",
 			"No audit device works on the active node, so it rejects requests")
@@ -61,12 +72,8 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)
 	}
 
-	if o.Damaged {
-		power.add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook,
-			"A data file of this node is damaged")
-	}
-	if o.FullDisk != "" {
-		r.Check(Resources).add(Critical, "disk_space", "df -h  # on every node; then free space, or enlarge the volume", "%s", o.FullDisk)
+	for _, fault := range o.Faults {
+		o.reportFault(r, &fault)
 	}
 	if o.Keys.Threshold > 0 && !o.Keys.Auto {
 		power.add(Warning, "manual_unseal", rerun+"  # run again when a node is active",
@@ -87,6 +94,18 @@ func (o Outage) Report(now time.Time) Report {
 		r.Summary = "The cluster could not be checked."
 	}
 	return r
+}
+
+func (o Outage) reportFault(r Report, fault *health.Fault) {
+	switch {
+	case fault.IsVolumeDown():
+		fix := commands{namespace: o.Namespace}.remount(Member{Address: o.Addresses[fault.NodeID], Fault: fault})
+		r.Check(Nodes).add(Critical, "volume_unwritable", fix, "On node %s, %s", fault.NodeID, fault.Kind.Problem())
+	case fault.HasKind(health.DataDamaged):
+		r.Check(Power).add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook, "%s", fault.Message)
+	case fault.HasKind(health.DiskFull, health.AuditDiskFull):
+		r.Check(Resources).add(Critical, "disk_space", "df -h  # on every node; then free space, or enlarge the volume", "%s", fault.Message)
+	}
 }
 
 // ForDevelopment returns the report of a development server.

@@ -54,7 +54,8 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+// openAndServe runs a server until ctx is done. It sends the server to opened, once that listens.
+func openAndServe(ctx context.Context, args []string, stdout, stderr io.Writer, opened chan<- *running) error {
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP) // first of all: until then SIGHUP ends the process
 	defer signal.Stop(hup)
@@ -88,6 +89,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	opened <- s
 	defer pushMetrics(s.metrics, logger)()
 	defer s.close()
 	if err := dumpProfiles(opts.PprofDumpDir); err != nil {

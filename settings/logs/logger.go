@@ -30,7 +30,7 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 		if err != nil {
 			return nil, nil, fmt.Errorf("log_file: %w: set log_file to a file that this process can append to", err)
 		}
-		out = tee{out, f}
+		out = tee{out, newStallGuard(f)}
 		close = f.Close
 	}
 

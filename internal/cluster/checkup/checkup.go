@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/heartbeat"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -26,7 +27,7 @@ const (
 	localTimeout  = 12 * time.Second
 	reportTimeout = localTimeout + 3*time.Second
 
-	// scrapeMaxAge is how long scrapes reuse the checks of seals and audit devices, which cost money or write a record.
+	// scrapeMaxAge is how long scrapes reuse the checks of disks, seals and audit devices, which cost money or write a record.
 	scrapeMaxAge = 45 * time.Second
 	// A scrape reuses a report for scrapeReuse. If a new one takes longer than scrapeWait, it accepts one up to scrapeFallback old.
 	scrapeReuse    = 10 * time.Second
@@ -68,7 +69,7 @@ type Node interface {
 	Member() *member.Member
 	Session() *active.Session
 	Reader() *active.Session
-	StorageFault() error
+	Fault() *health.Fault
 }
 
 type Config struct {
@@ -140,6 +141,14 @@ func (c *Collector) Run(ctx context.Context) {
 }
 
 func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Duration) (doctor.Report, error) {
+	// First, because the other checks could hang with the disk. A node that cannot write has no Session.
+	if c.Node.Session() != nil {
+		c.Node.Member().Store.Probe(ctx, time.Now().Add(-maxAge))
+	}
+	if c.Node.Session() == nil {
+		return doctor.Report{}, storage.ErrNotLeader
+	}
+
 	req := request{since, maxAge, make(chan *result, 1)}
 	select {
 	case c.requests <- req:

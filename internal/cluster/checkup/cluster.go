@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 // collectFacts gathers the facts of the whole cluster. The network checks run concurrently.
@@ -99,11 +100,14 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 			facts.APIAddr = c.APIAddr
 			facts.Version = c.Version
 			facts.Data.Unreadable = isUnreadable(m.DataState())
-			requests.Go(func() { facts.Local = new(c.checkLocalNode(ctx, m, maxAge)) })
+			requests.Go(func() {
+				facts.Local = new(c.checkLocalNode(ctx, m, maxAge))
+				facts.Fault = c.Node.Fault()
+			})
 			continue
 		}
 
-		if health, known := pilot.Servers[s.ID]; health.Healthy {
+		if server, known := pilot.Servers[s.ID]; server.Healthy {
 			facts.Autopilot = doctor.OK
 		} else if known {
 			facts.Autopilot = doctor.Warning
@@ -132,6 +136,7 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	d.Sealed = st.Sealed
 	d.APIAddr = st.APIAddr
 	d.Version = st.Version
+	d.Fault = st.Fault
 
 	own, _ := m.Store.Digests()
 	d.Data.Compares = st.Data != nil
@@ -146,7 +151,14 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 		return
 	}
 
-	d.Local = &resp.Local
+	d.Fault = resp.Fault
+	if resp.Fault == nil && resp.StorageFault != "" {
+		d.Fault = &health.Fault{NodeID: d.ID, Message: resp.StorageFault}
+	}
+	if !d.Fault.IsVolumeDown() {
+		d.Local = &resp.Local
+	}
+
 	// With equal clocks, neither message can arrive before it was sent.
 	d.Skew = max(0, sent.Sub(resp.Received), time.Until(resp.Sent))
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -33,6 +34,9 @@ type response struct {
 	doctor.Local
 	Received time.Time `json:"received"`
 	Sent     time.Time `json:"sent"`
+
+	Fault        *health.Fault `json:"fault"`
+	StorageFault string        `json:"storage_fault"` // the message of Fault; earlier releases know only this
 }
 
 // Serve responds on the cluster port, even while the node is sealed.
@@ -46,8 +50,19 @@ func (c *Collector) serveCheckup(ctx context.Context, req rpc.Request[rpc.None])
 		return response{}, errors.New("this node is starting, or max_age is invalid")
 	}
 
-	local := c.checkLocalNode(ctx, m, maxAge)
-	return response{local, received, time.Now()}, nil
+	resp := response{Received: received}
+	m.Store.Probe(ctx, received.Add(-maxAge))
+	resp.Fault = c.Node.Fault()
+	if !resp.Fault.IsVolumeDown() { // the other checks would hang, or mistake the volume's errors for damage
+		resp.Local = c.checkLocalNode(ctx, m, maxAge)
+		resp.Fault = c.Node.Fault()
+	}
+
+	if resp.Fault.IsStorage() {
+		resp.StorageFault = resp.Fault.Message
+	}
+	resp.Sent = time.Now()
+	return resp, nil
 }
 
 // checkLocalNode checks this node. Each goroutine sets different fields.
@@ -92,9 +107,6 @@ func (c *Collector) checkLocalNode(ctx context.Context, m *member.Member, maxAge
 	}
 	checks.Wait()
 
-	if err := c.Node.StorageFault(); err != nil {
-		l.StorageFault = err.Error()
-	}
 	if c.Heartbeat != nil {
 		l.Heartbeat = c.Heartbeat.Status()
 	}
@@ -116,20 +128,15 @@ func (c *Collector) savedData(m *member.Member) *doctor.SavedData {
 	return saved
 }
 
-func unreachableMembers(ctx context.Context, m *member.Member) []string {
+func unreachableMembers(ctx context.Context, m *member.Member) (ids []string) {
 	others := m.OtherMembers()
-	ids := make([]string, len(others))
-	var asked sync.WaitGroup
-	for i, s := range others {
-		asked.Go(func() {
-			if st, err := m.FetchPeerState(ctx, s.Address); err != nil || st.NodeID != s.ID {
-				ids[i] = s.ID
-			}
-		})
+	states := m.FetchPeerStates(ctx)
+	for _, s := range others {
+		if _, responds := states[s.ID]; !responds {
+			ids = append(ids, s.ID)
+		}
 	}
-	asked.Wait()
-
-	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
+	return ids
 }
 
 func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time.Time, l *doctor.Local) {
@@ -196,6 +203,7 @@ func (c *Collector) checkAudit(ctx context.Context, m *member.Member, since time
 		}
 
 		if h.File != "" && audit.IsDiskFull(h.Err) {
+			d.DiskFull = true
 			d.Error = h.File + ": " + d.Error
 			dirs = append(dirs, filepath.Dir(h.File))
 		} else if h.Err == nil && isRegularFile(h.File) {

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -249,21 +248,8 @@ func (p *polling) record(own raftstore.Digest, reports map[string]*member.DataSt
 // fetchReports returns the state of each member that responds. It is nil for an earlier release.
 func fetchReports(ctx context.Context, m *member.Member) map[string]*member.DataState {
 	reports := map[string]*member.DataState{}
-	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, s := range m.OtherMembers() {
-		asked.Go(func() {
-			st, err := m.FetchPeerState(ctx, s.Address)
-			if err != nil || st.NodeID != s.ID {
-				return
-			}
-
-			mu.Lock()
-			defer mu.Unlock()
-			reports[s.ID] = st.Data
-		})
+	for id, st := range m.FetchPeerStates(ctx) {
+		reports[id] = st.Data
 	}
-
-	asked.Wait()
 	return reports
 }

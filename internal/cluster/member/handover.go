@@ -61,11 +61,11 @@ func (m *Member) StepDown(ctx context.Context) error {
 
 	best := candidates[0]
 	if m.Store.Fault() == nil {
-		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fault != "" })
+		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fitness.Fault != "" })
 	}
 	if len(candidates) == 0 {
 		return engine.Errorf(engine.Unavailable, "no healthy node can take over, so nothing was changed; node %s reports: %s",
-			best.NodeID, best.Fault)
+			best.NodeID, best.Fitness.Fault)
 	}
 	return m.HandOverTo(ctx, nodeIDs(candidates))
 }
@@ -169,7 +169,7 @@ collect:
 			}
 
 			candidates = append(candidates, r.Candidate)
-			if graceOver == nil && r.Fault == "" {
+			if graceOver == nil && r.Fitness.Fault == "" {
 				graceOver = time.After(grace)
 			}
 		case <-graceOver:
@@ -203,6 +203,8 @@ func (m *Member) fetchCandidate(ctx context.Context, s raftstore.Server, fit fun
 		return Candidate{}, ErrNobodyElse
 	case !isCaughtUp(st, m.Store.Raft().LastIndex()):
 		return Candidate{}, ErrBehind
+	case st.Fault.IsStorage():
+		return Candidate{st, Fitness{Fault: st.Fault.Message}}, nil
 	case st.Sealed:
 		return Candidate{PeerState: st}, nil
 	}

@@ -151,6 +151,9 @@ func (m *Member) StateReplaced() bool {
 // Diverged reports whether a majority of the voters holds other data than this node, which must then serve none of its own.
 func (m *Member) Diverged() bool { return m != nil && m.Store.Verdict().Diverged }
 
+// LeadsWithoutQuorum reports whether this node leads, but too few of its followers can write.
+func (m *Member) LeadsWithoutQuorum() bool { return m != nil && m.Store.LeadsWithoutQuorum() }
+
 // VerifyLeader returns nil if this node leads as of the call, and its state has every acknowledged write. Otherwise
 // it returns storage.ErrNotLeader or storage.ErrClosed.
 func (m *Member) VerifyLeader(ctx context.Context) error {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage/autopilot"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
@@ -41,7 +43,9 @@ type PeerState struct {
 	Issuer string `json:"issuer"` // cluster.CA.ID
 	Trust  uint64 `json:"trust"`  // cluster.Trust.Version
 
-	Data *DataState `json:"data,omitempty"` // earlier releases omit it
+	// Earlier releases omit these.
+	Data  *DataState    `json:"data,omitempty"`
+	Fault *health.Fault `json:"fault,omitempty"`
 }
 
 // DataState is what a node reports so that the members can compare their data.
@@ -97,4 +101,26 @@ func (m *Member) FindMember(id string) (raftstore.Server, bool) {
 // FetchPeerState fetches the state of the node at addr, with a timeout of one second.
 func (m *Member) FetchPeerState(ctx context.Context, addr string) (PeerState, error) {
 	return StateRoute.Call(ctx, m, addr, rpc.None{})
+}
+
+// FetchPeerStates returns the states of the other members that respond within a second, by ID.
+func (m *Member) FetchPeerStates(ctx context.Context) map[string]PeerState {
+	states := map[string]PeerState{}
+	var mu sync.Mutex
+	var asked sync.WaitGroup
+	for _, s := range m.OtherMembers() {
+		asked.Go(func() {
+			st, err := m.FetchPeerState(ctx, s.Address)
+			if err != nil || st.NodeID != s.ID {
+				return
+			}
+
+			mu.Lock()
+			defer mu.Unlock()
+			states[s.ID] = st
+		})
+	}
+
+	asked.Wait()
+	return states
 }

@@ -151,8 +151,12 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 		return nil, a.refuseAnswer(err)
 	}
 
+	if err := checkAdmission(ctx, m, answer.NodeID); err != nil {
+		return nil, err
+	}
+
 	// A voter that rejoins has lost its disk, and the writes that it acknowledged. Its old vote could elect a node
-	// that lacks them. The others have a majority, or this node would not be active.
+	// that lacks them.
 	if wasVoter {
 		if err := m.Store.RemoveServer(ctx, answer.NodeID); err != nil {
 			return nil, err

@@ -93,6 +93,19 @@ func (p autopilotCluster) Members() []autopilot.Member {
 // PollMembers implements autopilot.Cluster.
 func (p autopilotCluster) PollMembers(ctx context.Context) { p.a.reports.pollMembers(ctx, p.m) }
 
+// HasFault implements autopilot.Cluster.
+func (p autopilotCluster) HasFault(id string) bool {
+	if id == p.a.roster.id {
+		return p.a.node.Fault() != nil
+	}
+
+	report, _ := p.a.reports.get(id)
+	return report.Fault != nil || p.m.Store.FollowerFault(id) != nil
+}
+
+// CheckPromotion implements autopilot.Cluster.
+func (p autopilotCluster) CheckPromotion(id string) error { return checkPromotion(p.ctx, p.m, id) }
+
 // Remove implements autopilot.Cluster.
 func (p autopilotCluster) Remove(id string) {
 	p.a.logger.Warn("autopilot is removing a member that has been unreachable for too long", "node_id", id)

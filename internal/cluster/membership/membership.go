@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/timing"
 )
@@ -33,6 +34,8 @@ type Node interface {
 	Member() *member.Member
 	// Active returns the member while the node is active, and otherwise storage.ErrNotLeader.
 	Active() (*member.Member, error)
+	// Fault is nil while the node is healthy.
+	Fault() *health.Fault
 	// Fail makes the process exit.
 	Fail(error)
 }
@@ -110,6 +113,7 @@ func (m *Membership) state(self *member.Member) member.PeerState {
 		Version:      m.config.Version,
 		Merges:       true,
 		NamespaceLog: true,
+		Fault:        m.Roster.node.Fault(),
 	}
 	out.Data = self.DataState()
 	if out.Data.Diverged {

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/member/membertest"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -30,6 +31,8 @@ func (f fakeNode) Active() (*member.Member, error) {
 	return f.member, nil
 }
 func (fakeNode) Fail(error) {}
+
+func (fakeNode) Fault() *health.Fault { return nil }
 
 // withoutLoops returns the membership of a single active node with a cluster port.
 // No background loop runs, so only the test changes the node's identity and its file.

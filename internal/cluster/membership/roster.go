@@ -126,39 +126,6 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 	return nil
 }
 
-// checkRemoval returns an error if the cluster cannot do without the vote of id.
-func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
-	if leaver, _ := m.FindMember(id); !leaver.Voter {
-		return nil
-	}
-
-	states := r.reports.pollMembers(ctx, m)
-	var up, down []string
-	for _, s := range m.Store.Servers() {
-		if !s.Voter || s.ID == id {
-			continue
-		}
-
-		if _, responds := states[s.ID]; responds {
-			up = append(up, s.ID)
-		} else {
-			down = append(down, s.ID)
-		}
-	}
-
-	if len(up) <= len(down) { // the removal would take effect, but could be neither committed nor undone
-		return engine.Errorf(engine.Unavailable,
-			"the cluster would lose quorum without %q, so it was not removed: first start or remove the voters that do not respond (%s)",
-			id, strings.Join(down, ", "))
-	}
-
-	if len(up) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
-		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: "+
-			"see docs/operations/data-mismatch.md", id)
-	}
-	return nil
-}
-
 // dropRecord revokes the certificates of a former member, and deletes its record.
 func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) error {
 	tx := storage.Begin(m.Store)
@@ -247,6 +214,11 @@ func (r *Roster) promote(ctx context.Context, id string) error {
 
 	if !r.isActive() {
 		return fmt.Errorf("this node is not active")
+	}
+
+	ctx = context.WithoutCancel(ctx) // slow disks take longer than the node waits
+	if err := checkPromotion(ctx, m, id); err != nil {
+		return err
 	}
 	return m.Store.AddVoter(ctx, id, s.Address)
 }

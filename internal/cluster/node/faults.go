@@ -3,12 +3,9 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/shirou/gopsutil/v4/disk"
@@ -17,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
-	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
 const (
@@ -31,53 +28,21 @@ const (
 	// collectorBackoff is how long a node that resigned over its audit collector does not relieve a leader with the same
 	// fault. A collector that fails under load fails for whichever node leads.
 	collectorBackoff = 10 * time.Minute
+
+	// The least time between two tests of the disk: while requests fail for their audit records, and while there is no leader.
+	auditProbeInterval      = 5 * time.Second
+	leaderlessProbeInterval = time.Minute
 )
 
-// StorageFault returns why this node's storage makes it a bad leader, or nil.
-func (n *Node) StorageFault() error {
-	if n.config.StorageFault != nil {
-		return n.config.StorageFault()
-	}
-	if m := n.Member(); m != nil {
-		return m.Store.Fault()
-	}
-	return nil
-}
-
-// FaultWarning describes this node's fault in a sentence, or returns "". Anyone may read it, so it has no paths.
-func (n *Node) FaultWarning() string {
-	storageErr := n.StorageFault()
-	auditErr := n.faults.auditFault()
-
-	var problem string
-	switch {
-	case errors.Is(storageErr, syscall.ENOSPC):
-		problem = "the data disk is full"
-	case errors.Is(storageErr, raftfix.ErrMinority):
-		problem = "the leader's data was refused"
-	case storageErr != nil && n.Member().Store.Damage() != nil:
-		problem = "a data file is damaged"
-	case storageErr != nil:
-		problem = "the storage has a fault"
-	case audit.IsDiskFull(auditErr):
-		problem = "the audit file's disk is full"
-	case auditErr != nil:
-		problem = "no audit device works"
-	default:
-		return ""
-	}
-	return fmt.Sprintf("On node %s, %s: see its log.", n.config.NodeID, problem)
-}
-
 // faultMonitor makes a leader that cannot store or audit hand over to a node that can. It has its own goroutine,
-// because an audit device may hang. It does no I/O while the node is healthy.
+// because an audit device may hang. It does no I/O while the node is healthy and has a leader.
 type faultMonitor struct {
 	node *Node
 	wake chan struct{}
 
-	auditErr             atomic.Pointer[error]     // confirmed by a test record
-	termWithoutSuccessor atomic.Uint64             // the last term in which it found no successor
-	lostCollectorAt      atomic.Pointer[time.Time] // see collectorBackoff
+	auditFault           atomic.Pointer[health.Fault] // confirmed by a test record
+	termWithoutSuccessor atomic.Uint64                // the last term in which it found no successor
+	lostCollectorAt      atomic.Pointer[time.Time]    // see collectorBackoff
 
 	// Only run uses these.
 	hasAuditFile bool
@@ -86,18 +51,9 @@ type faultMonitor struct {
 	loggedAt     time.Time
 }
 
-func (f *faultMonitor) auditFault() error {
-	if err := f.auditErr.Load(); err != nil {
-		return *err
-	}
-	return nil
-}
-
-func (f *faultMonitor) fault() error { return cmp.Or(f.node.StorageFault(), f.auditFault()) }
-
 // seeksSuccessor reports whether the winner of term should not become active yet.
 func (f *faultMonitor) seeksSuccessor(term uint64) bool {
-	return f.fault() != nil && f.termWithoutSuccessor.Load() != term
+	return f.node.Fault() != nil && f.termWithoutSuccessor.Load() != term
 }
 
 func (f *faultMonitor) checkSoon() {
@@ -124,14 +80,18 @@ func (f *faultMonitor) run(ctx context.Context) {
 
 func (f *faultMonitor) check(ctx context.Context, m *member.Member) {
 	n := f.node
-	canServe := !m.Barrier.Sealed() && !m.Diverged()
-	if canServe {
+	if canServe(m) {
 		f.refreshAuditFault(ctx)
 	} else {
-		f.auditErr.Store(nil)
+		f.auditFault.Store(nil)
 	}
 
-	fault := f.fault()
+	// Without a leader, nothing else would show the owner that this volume is affected too.
+	if outage := m.TimeWithoutLeader(); outage > faultCheckInterval {
+		m.Store.Probe(ctx, time.Now().Add(-min(outage, leaderlessProbeInterval)))
+	}
+
+	fault := f.node.Fault()
 	if fault == nil {
 		f.healthySince = nil
 		return
@@ -140,11 +100,11 @@ func (f *faultMonitor) check(ctx context.Context, m *member.Member) {
 	n.config.Session.Audit.ReleaseDeletedFiles()
 	if time.Since(f.loggedAt) >= time.Minute { // logging also releases a deleted log_file
 		f.loggedAt = time.Now()
-		n.logger.Error("this node has a fault, so it leads only if no healthy node can", "error", fault)
+		n.logger.Error("this node has a fault; run 'vault operator doctor'", "error", fault)
 	}
 
 	term := m.Term()
-	if term == 0 || !canServe { // the node's loop replaces a leader that cannot serve
+	if term == 0 || !canServe(m) { // the node's loop replaces a leader that cannot serve
 		f.healthySince = nil
 		return
 	}
@@ -161,7 +121,7 @@ func (f *faultMonitor) refreshAuditFault(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	if f.auditFault() == nil && !s.IsAuditFailing() {
+	if f.auditFault.Load() == nil && !s.IsAuditFailing() {
 		return
 	}
 
@@ -174,22 +134,42 @@ func (f *faultMonitor) refreshAuditFault(ctx context.Context) {
 	files, _ := devices.Files()
 	f.hasAuditFile = len(files) > 0
 
-	fault := devices.Probe(ctx)
-	if fault != nil {
-		fault = devices.LastFailure() // nil for a device that is only slow
+	err = devices.Probe(ctx)
+	if err != nil {
+		err = devices.LastFailure() // nil for a device that is only slow
 	}
-	f.auditErr.Store(&fault)
+	f.auditFault.Store(f.node.describeAudit(err))
+}
+
+// AuditOutage describes a request that no device could record. It tests the data volume, because the audit file may be there,
+// and no request gets far enough to show that.
+func (n *Node) AuditOutage(cause error) health.Outage {
+	n.Member().Store.Probe(n.ctx, time.Now().Add(-auditProbeInterval))
+	return n.Outage(health.NotAudited, n.describeAudit(cause))
+}
+
+// describeAudit returns nil if err is nil.
+func (n *Node) describeAudit(err error) *health.Fault {
+	if err == nil {
+		return nil
+	}
+
+	kind := health.AuditFailing
+	if audit.IsDiskFull(err) {
+		kind = health.AuditDiskFull
+	}
+	return &health.Fault{Kind: kind, NodeID: n.config.NodeID, Message: err.Error()}
 }
 
 func (f *faultMonitor) session() Session { return cmp.Or(f.node.Session(), f.node.Reader()) }
 
 // resign transfers leadership to a healthy node, if there is one.
-func (f *faultMonitor) resign(ctx context.Context, m *member.Member, fault error) (transferred bool) {
+func (f *faultMonitor) resign(ctx context.Context, m *member.Member, fault *health.Fault) (transferred bool) {
 	if time.Now().Before(f.retryAt) || f.node.restoring.Load() {
 		return false
 	}
 
-	lostCollector := errors.Is(fault, audit.ErrNotRecorded) && !f.hasAuditFile
+	lostCollector := !fault.IsStorage() && !f.hasAuditFile
 	successors := f.pollSuccessors(ctx, m, lostCollector)
 	if len(successors) == 0 {
 		return false
@@ -248,8 +228,8 @@ func (f *faultMonitor) testFitness(ctx context.Context) member.Fitness {
 	if f.node.stopping.Load() { // or a successor with a fault would hand leadership back
 		return member.Fitness{Fault: "it is stopping"}
 	}
-	if err := f.node.StorageFault(); err != nil {
-		return member.Fitness{Fault: err.Error()}
+	if fault := f.node.Fault(); fault.IsStorage() { // the audit devices get a new test below
+		return member.Fitness{Fault: fault.Message}
 	}
 
 	var s Session // a node that has just been unsealed, or has stepped down, has none yet
@@ -271,7 +251,7 @@ func (f *faultMonitor) testFitness(ctx context.Context) member.Fitness {
 
 	// Even on a full disk, a few test records fit into a file's last block.
 	if files, hasOnlyFiles := devices.Files(); hasOnlyFiles && !slices.ContainsFunc(files, canGrow) {
-		return member.Fitness{Fault: "the audit file's disk is full"}
+		return member.Fitness{Fault: health.AuditDiskFull.Problem()}
 	}
 	return member.Fitness{Healthy: true}
 }

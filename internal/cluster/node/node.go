@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -55,7 +56,7 @@ type Config struct {
 
 	CheckSettings func(context.Context) restore.Change // nil: nothing would restart the server with corrected settings
 
-	StorageFault func() error // replaces Store.Fault in tests
+	StorageFault func() *health.Fault // replaces Store.Fault in tests
 }
 
 func (c Config) files() member.Files {
@@ -99,6 +100,8 @@ type Node struct {
 	session     atomic.Pointer[active.Session]
 	reader      atomic.Pointer[active.Session] // serves reads on an unsealed standby
 	readerState atomic.Uint64                  // Store.Replaced before the reader's keyring was loaded
+
+	peerStates atomic.Pointer[map[string]member.PeerState] // nil while a node is active: see watchHealth
 
 	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
 	stopping          atomic.Bool // it must not be given leadership if another node can lead
@@ -298,6 +301,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 	}
 	n.Go(n.run)
 	n.Go(n.faults.run)
+	n.Go(n.watchHealth)
 	n.Go(n.checkup.Run)
 	n.Go(n.checkup.RunVerifier)
 	n.Go(n.checkup.RunHeartbeat)
@@ -333,15 +337,21 @@ func (n *Node) Close() error {
 // Member returns nil while the node belongs to no cluster.
 func (n *Node) Member() *member.Member { return n.member.Load() }
 
-// Session returns nil unless this node is active.
-func (n *Node) Session() Session { return n.session.Load() }
+// Session returns nil unless this node leads, is unsealed and can write. Call VerifyLeader before you serve from it.
+func (n *Node) Session() Session {
+	s := n.session.Load()
+	if s == nil || !n.Member().Store.CanWrite() { // the loop may be waiting for that disk
+		return nil
+	}
+	return s
+}
 
-// Reader returns a standby's read-only Session, or nil if this node is sealed, active or diverged. It is also nil between a
-// restore and the new Session. So before each read, call CatchUp, and then check that the Session is still the Reader.
+// Reader returns a standby's read-only Session, or nil if this node is sealed, active, diverged or unwritable. It is also nil
+// between a restore and the new Session. So before each read, call CatchUp, and then check that the Session is still the Reader.
 func (n *Node) Reader() Session {
 	state := n.readerState.Load() // first, so that it is never newer than the Session
 	s := n.reader.Load()
-	if s == nil || state != n.Member().Store.Replaced() {
+	if s == nil || state != n.Member().Store.Replaced() || !n.Member().Store.CanWrite() {
 		return nil
 	}
 	return s
@@ -358,10 +368,10 @@ func (n *Node) Fail(err error) {
 	}
 }
 
-// Active returns the member while this node leads and serves, and otherwise storage.ErrNotLeader.
+// Active returns the member while Health.Active is true, and otherwise storage.ErrNotLeader.
 func (n *Node) Active() (*member.Member, error) {
 	m := n.member.Load()
-	if m == nil || m.Term() == 0 || n.session.Load() == nil {
+	if m == nil || m.Term() == 0 || !n.isActive(m) {
 		return nil, storage.ErrNotLeader
 	}
 	return m, nil

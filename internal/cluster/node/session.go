@@ -16,8 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// run owns the Session, which exists exactly while the node leads, is unsealed and has not diverged. It returns when
-// ctx is done or storage fails.
+// run owns the Session, which exists exactly while the node leads and can serve. It returns when ctx is done or storage fails.
 func (n *Node) run(ctx context.Context) {
 	var applied uint64 // at the previous iteration
 	for {
@@ -58,22 +57,22 @@ func (n *Node) run(ctx context.Context) {
 		if m != nil {
 			n.reconcileSessions(ctx, m)
 		}
-		n.watch.notifyWatchers(n.condition())
+		n.notifyWatchers()
 	}
 }
 
-// reconcileSessions opens or closes the Sessions to match leadership, the seal and the verdict on this node's data.
+// reconcileSessions opens or closes the Sessions to match leadership, the seal, the disk and the verdict on this node's data.
 func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	generation := m.Store.Replaced()
 	n.followRestore(ctx, m)
 	leads := m.Term() != 0
-	canServe := !m.Barrier.Sealed() && !m.Diverged()
+	mayServe := canServe(m)
 
-	wantsReader := !leads && canServe
+	wantsReader := !leads && mayServe
 	n.reconcileReader(ctx, m, generation, wantsReader)
 
 	if isActive := n.session.Load() != nil; isActive {
-		if leads && canServe {
+		if leads && mayServe {
 			n.retryRecordLeadership(ctx, m)
 		} else {
 			n.endSession()
@@ -84,7 +83,10 @@ func (n *Node) reconcileSessions(ctx context.Context, m *member.Member) {
 	if n.restoring.Load() || !leads {
 		return
 	}
-	if !canServe {
+	if !m.Store.CanWrite() { // it sends no heartbeats, so the others hold an election
+		return
+	}
+	if !mayServe {
 		m.HandOverUnfit(ctx)
 		return
 	}

@@ -186,3 +186,17 @@ func (step shutdownStep) serve(ctx context.Context, _ rpc.Request[rpc.None]) (rp
 	}
 	return rpc.None{}, nil
 }
+
+// AwaitStall tests the disk during a shutdown that takes long. It returns true once a write hangs, and false when ctx is done.
+func (n *Node) AwaitStall(ctx context.Context) bool {
+	for timing.Sleep(ctx, time.Second) {
+		m := n.Member()
+		if m == nil {
+			continue
+		}
+		if hangs := m.Store.Probe(ctx, time.Now()); hangs {
+			return true
+		}
+	}
+	return false
+}

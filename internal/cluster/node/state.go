@@ -15,9 +15,10 @@ import (
 
 // State is the status that the node reports to clients.
 type State struct {
+	Health
+
 	Initialized bool
 	Sealed      bool
-	Active      bool
 	Trial       bool
 	HA          bool
 	SealType    string
@@ -40,6 +41,7 @@ type State struct {
 func (n *Node) State() State {
 	seals := n.Unsealer.Seals()
 	st := State{Sealed: true, SealType: seals.Type(), Recovery: seals.Type() != seal.Shamir, Version: n.config.Session.Version, BuildDate: n.config.Session.BuildDate, StorageType: n.config.StorageType, HA: n.config.ClusterBind != ""}
+	st.Health = n.Health()
 	st.Trial = n.config.Session.Trial
 	st.Progress, st.Nonce = n.Unsealer.Progress()
 	m := n.member.Load()
@@ -56,10 +58,6 @@ func (n *Node) State() State {
 		return st
 	}
 	st.Initialized, st.Sealed = true, m.Barrier.Sealed()
-
-	// The Session outlives a step-down, because Raft writes to disk before it announces the lost leadership.
-	leaderID, _, _ := m.Store.Leader()
-	st.Active = n.session.Load() != nil && leaderID == n.config.NodeID
 
 	stats := m.Store.Stats()
 	st.CommittedIndex, st.AppliedIndex = stats.CommitIndex, stats.AppliedIndex

@@ -33,16 +33,18 @@ func (n *Node) condition() Condition {
 		return c
 	}
 	c.Initialized, c.Sealed = true, m.Barrier.Sealed()
-	c.Active = n.session.Load() != nil && !c.Sealed
-	c.ServesReads = n.reader.Load() != nil && !c.Active && !c.Sealed
+	c.Active = n.isActive(m) && !c.Sealed
+	c.ServesReads = n.Reader() != nil && !c.Active && !c.Sealed
 	return c
 }
 
 // notifyWatchers wakes the watchers if the condition has changed.
-func (w *watch) notifyWatchers(now Condition) {
+func (n *Node) notifyWatchers() {
+	w := &n.watch
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if now != w.last {
+
+	if now := n.condition(); now != w.last {
 		w.last = now
 		close(w.changed)
 		w.changed = make(chan struct{})

@@ -112,8 +112,17 @@ func (r *requestAudit) auditFailure(err error, text string) error {
 	if audit.IsDiskFull(err) {
 		text += ". The audit file's disk is full" // without its path, because the caller may be anonymous
 	}
-	return &engine.Error{Kind: engine.Internal, Text: text}
+	return &AuditError{Cause: err, public: &engine.Error{Kind: engine.Internal, Text: text}}
 }
+
+// AuditError means that no audit device has recorded a request or its response.
+type AuditError struct {
+	Cause  error // not for the client
+	public *engine.Error
+}
+
+func (e *AuditError) Error() string { return e.public.Error() }
+func (e *AuditError) Unwrap() error { return e.public }
 
 // response audits the response, and withholds it if that fails.
 func (r *requestAudit) response(ctx context.Context, resp *Response, failure error) (*Response, error) {

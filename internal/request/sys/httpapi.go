@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 // APIVersion is the Vault version whose API this server implements. Clients check it, and avoid newer features.
@@ -29,7 +30,8 @@ type Health struct {
 
 	Trial bool `json:"trial,omitempty" help:"Whether the server is in trial mode, in which it takes no backups and contacts no external system."`
 
-	Warnings []string `json:"warnings,omitempty" help:"Set if this node's storage or audit devices fail. The status code does not change."`
+	Warnings []string      `json:"warnings,omitempty" help:"Set if this node's storage or audit devices fail."`
+	Fault    *health.Fault `json:"fault,omitempty" help:"Why this node is not healthy."`
 
 	// Vault Enterprise fields, constant here.
 	PerformanceStandby bool   `json:"performance_standby"`
@@ -69,6 +71,9 @@ type SealStatus struct {
 
 	VaultData string   `json:"vault_data,omitempty" help:"Present only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data."`
 	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
+
+	Fault       *health.Fault `json:"fault,omitempty" help:"Why this node is not healthy."`
+	Unavailable bool          `json:"unavailable,omitempty" help:"Whether this node can neither write nor forward requests."`
 
 	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed."`
 }

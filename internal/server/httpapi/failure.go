@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
@@ -43,7 +44,35 @@ func (h *Handler) respondError(w http.ResponseWriter, id string, err error) {
 	} else if errors.Is(err, storage.ErrBusy) {
 		w.Header().Set("Retry-After", "1")
 	}
+	if outage, found := h.findOutage(err); found {
+		outage.AddTo(w.Header())
+	}
 	writeErrors(w, code, text)
+}
+
+// findOutage returns an Outage if err would stop any other request too.
+func (h *Handler) findOutage(err error) (outage health.Outage, found bool) {
+	fault, _ := errors.AsType[*health.Fault](err)
+	switch unaudited, isUnaudited := errors.AsType[*gateway.AuditError](err); {
+	case isUnaudited:
+		return h.node.AuditOutage(unaudited.Cause), true
+	case errors.Is(err, barrier.ErrSealed):
+		return h.node.Outage(health.Sealed), true
+	case errors.Is(err, raftstore.ErrNoQuorum):
+		return h.node.Outage(health.NoActiveNode, fault), true
+	}
+	return health.Outage{}, false
+}
+
+// appendFaults adds a sentence for each fault to the text of an error.
+func appendFaults(text string, faults []health.Fault) string {
+	if len(faults) > 0 {
+		text += "."
+	}
+	for _, fault := range faults {
+		text += " " + fault.Message
+	}
+	return text
 }
 
 // describeError returns the status and message for err. It logs details that the client must not see.
@@ -54,7 +83,8 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 		outcome, retry = "; nothing was written", ": try again"
 	}
 
-	fullDisk, isDiskFull := errors.AsType[raftstore.FullDisk](err)
+	fullDisk, _ := errors.AsType[*health.Fault](err)
+	isDiskFull := fullDisk.HasKind(health.DiskFull)
 	cancelled := errors.Is(err, context.Canceled)
 	e, isEngineError := errors.AsType[*engine.Error](err)
 	isOpaque := isEngineError && e.Kind == engine.Internal && e.Text == ""
@@ -74,8 +104,8 @@ func (h *Handler) describeError(id string, err error) (code int, text string) {
 		if isDiskFull {
 			text = fullDisk.Error()
 		}
-		return http.StatusInternalServerError,
-			text + "; the write may or may not have been applied: read the current state before you retry"
+		text += "; the write may or may not have been applied: read the current state before you retry"
+		return http.StatusInternalServerError, appendFaults(text, h.node.Outage(health.NoActiveNode).Faults)
 	case isDiskFull:
 		return http.StatusServiceUnavailable, fullDisk.Error() + outcome
 	case errors.Is(err, barrier.ErrSealed):

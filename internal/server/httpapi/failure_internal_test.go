@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -152,7 +153,7 @@ func checkFailure(t *testing.T, path string, fault commitFault) bool {
 		return true
 	}
 	w := httptest.NewRecorder()
-	(&Handler{logger: hclog.NewNullLogger()}).respondError(w, "id", new(exchange).wrapServeError(err))
+	(&Handler{node: new(node.Node), logger: hclog.NewNullLogger()}).respondError(w, "id", new(exchange).wrapServeError(err))
 	text, changed := w.Body.String(), fault.written > 0 || changes > 0 || !slices.Equal(users, accounts.ExistingUsers())
 	says := func(phrase string) bool { return strings.Contains(strings.ToLower(text), phrase) }
 	_, explained := errors.AsType[*engine.Error](err)

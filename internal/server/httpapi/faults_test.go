@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"fmt"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -34,9 +34,9 @@ func (f *faults) Write(records []byte) (int, error) {
 	return len(records), nil
 }
 
-func (f *faults) storageFault() error {
+func (f *faults) storageFault(nodeID string) *health.Fault {
 	if f.dataFull.Load() {
-		return fmt.Errorf("the disk of /private/data is full: %w", syscall.ENOSPC)
+		return &health.Fault{Kind: health.DiskFull, NodeID: nodeID, Message: "the disk of /private/data is full"}
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func threeWithFaults(t *testing.T) (peers []*peer, all []*faults, root string) {
 		})
 
 		c.Session.Audit = log
-		c.StorageFault = f.storageFault
+		c.StorageFault = func() *health.Fault { return f.storageFault(c.NodeID) }
 	})
 	peers[0].want(200, "", "PUT", "secret/data/a", root, `{"data":{"k":"v"}}`)
 	return peers, all, root
@@ -88,7 +88,7 @@ func TestFaultyAuditMovesLeadershipOnce(t *testing.T) {
 	peers[0].want(200, `"k":"v"`, "GET", "secret/data/a", root, "")
 
 	faults[0].auditFull.Store(false)
-	poll.Until(t, "the idle node is cured", func() bool { return peers[0].node.FaultWarning() == "" })
+	poll.Until(t, "the idle node is cured", func() bool { return peers[0].node.Fault() == nil })
 
 	faults[2].auditFull.Store(true) // the failure follows the load
 	peers[2].want(500, "", "GET", "secret/data/a", root, "")

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/timing"
@@ -152,25 +153,32 @@ func (x *exchange) redirect(leader member.Leader) bool {
 	return true
 }
 
-// waitForLeader pauses before a retry. After the deadline, it responds with 503 and returns false.
+// waitForLeader pauses before a retry. After the deadline, or if no node can become active, it responds with 503 and returns false.
 func (h *Handler) waitForLeader(x *exchange, deadline time.Time) bool {
 	timing.Sleep(x.ctx, retryWait)
-	if time.Now().Before(deadline) && x.ctx.Err() == nil {
+	if time.Now().Before(deadline) && x.ctx.Err() == nil && !h.node.LacksQuorum() {
 		return true
 	}
-	x.w.Header().Set("Retry-After", "1")
+
+	h.respondNoActiveNode(x)
+	return false
+}
+
+func (h *Handler) respondNoActiveNode(x *exchange) {
 	outcome := "nothing was done; "
 	if x.repeated {
 		outcome = "the request may have taken effect; "
 	}
-
-	text := "local node not active but active cluster node not found: " + outcome +
-		"check that a majority of the nodes are running and at least one is unsealed, then try again"
-	if warning := h.node.FaultWarning(); warning != "" {
-		text += ". " + warning
+	advice := "check that a majority of the nodes are running and at least one is unsealed, then try again"
+	if h.node.LacksQuorum() {
+		advice = "too few nodes can write, so run \"vault operator doctor\""
 	}
-	writeErrors(x.w, http.StatusServiceUnavailable, text)
-	return false
+
+	outage := h.node.Outage(health.NoActiveNode)
+	outage.AddTo(x.w.Header())
+	x.w.Header().Set("Retry-After", "1")
+	text := "local node not active but active cluster node not found: " + outcome + advice
+	writeErrors(x.w, http.StatusServiceUnavailable, appendFaults(text, outage.Faults))
 }
 
 // forwardedRequest builds the request that forwards x to the leader.

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 func TestFullDiskIsNamed(t *testing.T) {
@@ -47,7 +47,7 @@ func TestFullDiskIsNamed(t *testing.T) {
 type fullDiskEngine struct{}
 
 func (fullDiskEngine) Routes() (routes []engine.Route) {
-	full := raftstore.FullDisk("the disk of /data is full")
+	full := &health.Fault{Kind: health.DiskFull, Message: "the disk of /data is full"}
 	for path, err := range map[string]error{
 		"refused":    full,
 		"not-leader": fmt.Errorf("%w: %w", storage.ErrNotLeader, full),

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // Config bounds what one request may cost.
@@ -137,7 +138,7 @@ func openPaths(public Public, n *node.Node) []openPath {
 
 // ServeHTTP serves a client.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	h.closeIfSealed(w, r)
+	h.closeIfUnavailable(w, r)
 	h.serve(w, r, false)
 }
 
@@ -295,8 +296,6 @@ func (h *Handler) hasValidToken(x *exchange) bool {
 // errRootOnly rejects a server-wide path in a non-root namespace.
 var errRootOnly = engine.Errorf(engine.NotFound, "unsupported path: it is available only in the root namespace; leave X-Vault-Namespace (VAULT_NAMESPACE) empty")
 
-const divergedMessage = "this node cannot validate tokens, because its data differs from the majority's: run 'vault operator doctor'"
-
 // describesNode reports whether a path is about the node that serves it, not about the cluster.
 func describesNode(path string) bool {
 	switch path {
@@ -344,8 +343,7 @@ func (h *Handler) dispatch(x *exchange) {
 	}
 	switch {
 	case h.refuse(x):
-	case describesNode(x.path) && h.node.Member().Diverged(): // the leader's response would pass for this node's
-		writeErrors(x.w, http.StatusServiceUnavailable, divergedMessage)
+	case describesNode(x.path) && h.refuseIfOnlyForwarding(x):
 	case x.path == "sys/seal" && x.namespace == "" && isWrite(x.r.Method):
 		h.sealStandby(x)
 	default:
@@ -445,8 +443,5 @@ func authorize(x *exchange, s node.Session) error {
 // staysLeader reports whether this node leads, or would if its followers had room.
 func (h *Handler) staysLeader(ctx context.Context) bool {
 	err := h.node.Member().VerifyLeader(ctx)
-	if errors.Is(err, syscall.ENOSPC) {
-		return h.node.StorageFault() == nil
-	}
-	return err == nil
+	return err == nil || errors.Is(err, raftstore.ErrNoQuorum)
 }

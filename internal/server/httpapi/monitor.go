@@ -29,12 +29,11 @@ func (h *Handler) monitor(x *exchange) {
 		if responded := h.refuse(x); responded {
 			return
 		}
-
-		message := "this node cannot validate tokens yet: try again"
-		if h.node.Member().Diverged() {
-			message = divergedMessage
+		if responded := h.refuseIfOnlyForwarding(x); responded {
+			return
 		}
-		writeErrors(x.w, http.StatusServiceUnavailable, message)
+
+		writeErrors(x.w, http.StatusServiceUnavailable, "this node cannot validate tokens yet: try again")
 		return
 	}
 

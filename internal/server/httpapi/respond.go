@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
@@ -85,6 +86,11 @@ func (h *Handler) whySealed() string {
 // refuse responds with an error if this node can neither serve nor forward x, and reports whether it did.
 func (h *Handler) refuse(x *exchange) bool {
 	st := h.node.State()
+	if x.forwarded && h.node.Member().LeadsWithoutQuorum() { // the standby would only ask this node again
+		h.respondNoActiveNode(x)
+		return true
+	}
+
 	if x.forwarded { // for any reason: another node may be able to serve it soon
 		x.w.Header().Set(cluster.NotActive, "1")
 		if x.repeated {
@@ -98,11 +104,29 @@ func (h *Handler) refuse(x *exchange) bool {
 	case !st.Initialized:
 		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+h.node.Joiner.NextStep())
 	case st.Sealed:
+		h.node.Outage(health.Sealed).AddTo(x.w.Header())
 		writeErrors(x.w, http.StatusServiceUnavailable, h.whySealed())
 	case x.forwarded:
 		writeErrors(x.w, http.StatusServiceUnavailable, "this node is not the active node")
 	default:
 		return false
 	}
+	return true
+}
+
+// refuseIfOnlyForwarding refuses a request about this node, if a fault keeps the node from using its data. The leader's response
+// would pass for this node's.
+func (h *Handler) refuseIfOnlyForwarding(x *exchange) bool {
+	var reason string
+	switch m := h.node.Member(); {
+	case m.Diverged():
+		reason = "its data differs from the majority's"
+	case !m.Store.CanWrite():
+		reason = "it cannot write to its data volume"
+	default:
+		return false
+	}
+
+	writeErrors(x.w, http.StatusServiceUnavailable, "this node cannot validate tokens, because "+reason+": run 'vault operator doctor'")
 	return true
 }

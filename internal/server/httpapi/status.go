@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -45,8 +47,9 @@ func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
 	if text := h.node.Membership.Addresses.Warning(); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
-	if text := h.node.FaultWarning(); text != "" {
-		out.Warnings = append(out.Warnings, text)
+	if st.Fault != nil {
+		out.Fault, out.Unavailable = new(st.Fault.Public()), st.Unavailable
+		out.Warnings = append(out.Warnings, out.Fault.Message)
 	}
 	addRestoreStatus(&out, h.node.Restorer.Status())
 	if text := h.node.Restorer.SettingsWarning(); text != "" {
@@ -62,56 +65,68 @@ func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
 	writeJSON(w, http.StatusOK, out)
 }
 
-// serveHealth answers with the code that the state has, or that the query gives it
-// (https://developer.hashicorp.com/vault/api-docs/system/health). A standby here
-// serves reads as Enterprise's performance standby does, and is called a standby all
-// the same, as in Vault's community edition: perfstandbyok counts like standbyok.
+// healthState is a state of sys/health: the parameter that overrides its status code, and the default.
+// See https://developer.hashicorp.com/vault/api-docs/system/health.
+type healthState struct {
+	parameter string
+	code      int
+}
+
+// findHealthState calls a node that serves reads a standby, as Vault's community edition does. So perfstandbyok equals standbyok.
+func findHealthState(st node.State, removed, locked bool, q url.Values) healthState {
+	isSet := func(name string) bool { return q.Has(name) && q.Get(name) != "false" && q.Get(name) != "0" }
+
+	switch {
+	case removed:
+		return healthState{"removedcode", 530}
+	case !st.Initialized:
+		return healthState{"uninitcode", http.StatusNotImplemented}
+	case st.Sealed, locked: // a probe that lets a sealed node wait for its keys also lets this one wait
+		return healthState{"sealedcode", http.StatusServiceUnavailable}
+	case st.Unavailable: // readiness probes override haunhealthycode, to last through an election
+		return healthState{"unavailablecode", http.StatusServiceUnavailable}
+	case !st.Active && !st.Forwards:
+		return healthState{"haunhealthycode", 474}
+	case !st.Active && !isSet("standbyok") && !isSet("perfstandbyok"):
+		return healthState{"standbycode", http.StatusTooManyRequests}
+	}
+	return healthState{"activecode", http.StatusOK}
+}
+
+// statusCode returns false if the query has an invalid code. It also checks those of two states that no node is ever in.
+func (s healthState) statusCode(q url.Values) (code int, ok bool) {
+	code = s.code
+	for _, parameter := range []string{s.parameter, "drsecondarycode", "performancestandbycode"} {
+		if q.Get(parameter) == "" {
+			continue
+		}
+
+		given, err := strconv.Atoi(q.Get(parameter))
+		if err != nil || given < 200 || given > 599 {
+			return 0, false
+		}
+		if parameter == s.parameter {
+			code = given
+		}
+	}
+	return code, true
+}
+
 func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		writeErrors(w, http.StatusMethodNotAllowed, "unsupported operation")
 		return
 	}
+
 	st, q := h.node.State(), r.URL.Query()
-	truthy := func(name string) bool { v := q.Get(name); return q.Has(name) && v != "false" && v != "0" }
-	code, err := http.StatusOK, error(nil)
-	pick := func(param string, normal int) {
-		code = normal
-		if v := q.Get(param); v != "" {
-			if code, err = strconv.Atoi(v); err == nil && (code < 200 || code > 599) {
-				err = strconv.ErrRange
-			}
-		}
-	}
-	removed, healthy := h.node.Membership.Departure.Removed(), true
-	if !st.Active {
-		_, healthy = h.node.Member().Leader()
-	}
+	removed := h.node.Membership.Departure.Removed()
 	locked := h.rootLocked(r.Context())
-	switch standby := !st.Active; {
-	case removed:
-		pick("removedcode", 530)
-	case !st.Initialized:
-		pick("uninitcode", http.StatusNotImplemented)
-	case st.Sealed, locked: // a probe that lets a sealed node wait for its keys also lets this one wait
-		pick("sealedcode", http.StatusServiceUnavailable)
-	case standby && !healthy:
-		pick("haunhealthycode", 474)
-	case standby && !truthy("standbyok") && !truthy("perfstandbyok"):
-		pick("standbycode", http.StatusTooManyRequests)
-	default:
-		pick("activecode", http.StatusOK)
-	}
-	for _, other := range []string{"drsecondarycode", "performancestandbycode"} { // no node is ever in these states; their numbers are checked all the same
-		if err == nil && q.Has(other) {
-			normal := code
-			pick(other, normal)
-			code = normal
-		}
-	}
-	if err != nil {
+	code, ok := findHealthState(st, removed, locked, q).statusCode(q)
+	if !ok {
 		writeErrors(w, http.StatusBadRequest, "a status code in the query must be a number from 200 to 599")
 		return
 	}
+
 	if r.Method == http.MethodHead {
 		w.WriteHeader(code)
 		return
@@ -125,10 +140,11 @@ func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 		out.Removed = &removed
 	}
 	if st.Initialized && !st.Sealed && !st.Active {
-		out.Connected = &healthy
+		out.Connected = new(st.Forwards)
 	}
-	if text := h.node.FaultWarning(); text != "" { // the code stays, or probes would cut off the reads that still work
-		out.Warnings = append(out.Warnings, text)
+	if st.Fault != nil {
+		out.Fault = new(st.Fault.Public())
+		out.Warnings = append(out.Warnings, out.Fault.Message)
 	}
 	if locked {
 		out.Warnings = append(out.Warnings, rootLockedWarning)
@@ -143,7 +159,8 @@ func (h *Handler) serveLeader(w http.ResponseWriter, r *http.Request) {
 	}
 	st := h.node.State()
 	out := sys.Leader{HA: st.HA, Self: st.Active, CommittedIndex: st.CommittedIndex, AppliedIndex: st.AppliedIndex}
-	if l, ok := h.node.Member().Leader(); ok && !st.Sealed {
+	hasActiveNode := st.Active || st.Forwards
+	if l, ok := h.node.Member().Leader(); ok && hasActiveNode && !st.Sealed {
 		out.APIAddr = l.APIAddr
 		if l.ClusterAddr != "" {
 			out.ClusterAddr = "https://" + l.ClusterAddr

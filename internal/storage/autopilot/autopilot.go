@@ -41,6 +41,10 @@ type Cluster interface {
 	Members() []Member
 	// PollMembers refreshes the members' states. ctx expires after about a second.
 	PollMembers(ctx context.Context)
+	// HasFault reports whether a member is unhealthy, however recent its log is.
+	HasFault(id string) bool
+	// CheckPromotion returns an error if the cluster could not commit with id as a voter.
+	CheckPromotion(id string) error
 	// Remove ends the membership of a dead member. It returns at once.
 	Remove(id string)
 }
@@ -56,7 +60,7 @@ type Pilot struct {
 // for both is Vault's 2 s and 10 s. The mutex changes serializes all membership changes.
 func Start(r pilot.Raft, changes *sync.Mutex, cluster Cluster, update, reconcile time.Duration, logger hclog.Logger) *Pilot {
 	p := &Pilot{cluster: cluster}
-	p.inner = pilot.New(present{r, changes}, delegate{cluster}, pilot.WithLogger(logger), pilot.WithPromoter(promoter{new(pilot.StablePromoter)}),
+	p.inner = pilot.New(present{r, changes, cluster}, delegate{cluster}, pilot.WithLogger(logger), pilot.WithPromoter(promoter{new(pilot.StablePromoter)}),
 		pilot.WithUpdateInterval(update), pilot.WithReconcileInterval(reconcile))
 	p.inner.Start(context.Background())
 	return p
@@ -71,6 +75,7 @@ func (p *Pilot) Stop() { <-p.inner.Stop() }
 type present struct {
 	pilot.Raft
 	changes *sync.Mutex
+	cluster Cluster
 }
 
 // AddVoter implements pilot.Raft.
@@ -87,6 +92,9 @@ func (p present) AddVoter(id raft.ServerID, addr raft.ServerAddress, _ uint64, t
 	}
 	if !slices.ContainsFunc(now.Configuration().Servers, func(s raft.Server) bool { return s.ID == id && s.Address == addr }) {
 		return refused{fmt.Errorf("%s was removed before it could become a voter", id)}
+	}
+	if err := p.cluster.CheckPromotion(string(id)); err != nil {
+		return refused{err}
 	}
 
 	return p.Raft.AddVoter(id, addr, 0, timeout) // returns once Raft has taken the change, so later ones follow it

@@ -36,6 +36,10 @@ func (f *fakeCluster) Config() Config {
 
 func (f *fakeCluster) PollMembers(context.Context) {}
 
+func (f *fakeCluster) CheckPromotion(string) error { return nil }
+
+func (f *fakeCluster) HasFault(string) bool { return false }
+
 func (f *fakeCluster) Remove(id string) {
 	f.raft.RemoveServer(raft.ServerID(id), 0, 0)
 	f.removed <- id
@@ -228,7 +232,7 @@ func TestNoPromotionDuringAnotherChange(t *testing.T) {
 
 	var changes sync.Mutex
 	changes.Lock()
-	promotion := present{f.raft, &changes}.AddVoter("n9", "n9", 0, 0)
+	promotion := present{f.raft, &changes, f}.AddVoter("n9", "n9", 0, 0)
 	if _, ok := promotion.(refused); !ok {
 		t.Error("n9 was promoted")
 	}

@@ -55,5 +55,23 @@ func (p *Pilot) State() (State, bool) {
 		}
 	}
 	slices.Sort(out.NonVoters)
+	out.applyFaults(p.cluster)
 	return out, true
+}
+
+// applyFaults marks the members with a fault as unhealthy. The library would remove them as dead if it were told.
+func (s *State) applyFaults(cluster Cluster) {
+	for id, server := range s.Servers {
+		if !server.Healthy || !cluster.HasFault(id) {
+			continue
+		}
+
+		server.Healthy = false
+		s.Servers[id] = server
+		s.Healthy = false
+		if slices.Contains(s.Voters, id) {
+			s.FailureTolerance = max(s.FailureTolerance-1, 0)
+		}
+	}
+	s.OptimisticFailureTolerance = s.FailureTolerance
 }

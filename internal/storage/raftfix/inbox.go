@@ -40,6 +40,8 @@ type inbox struct {
 	votesFrom    time.Time     // no vote is granted before this
 	transferTerm atomic.Uint64 // the term of the last leader that handed over to this node
 	replacing    atomic.Bool   // see replaceFork
+
+	sighting atomic.Pointer[sighting]
 }
 
 func newInbox(c Config, log *logStore, fsm *stateMachine) (*inbox, error) {
@@ -132,6 +134,12 @@ func (in *inbox) heartbeat(rpc raft.RPC) {
 	// A node that knows a leader may serve reads, so it must know of a fork first.
 	if _, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(req))); err != nil {
 		rpc.Respond(nil, err)
+		return
+	}
+
+	in.recordSighting(req)
+	if fault := in.state.Report().Unwritable; fault != nil {
+		in.reportUnwritable(rpc, req.Term, fault)
 		return
 	}
 

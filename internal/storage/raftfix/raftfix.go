@@ -23,6 +23,7 @@
 //	none      a quorum recovery uses a term twice                            SkipTerms         raftstore's TestRecoveryUsesNoTermTwice
 //	none      nodes that a recovery left out depose its leader               inbox.wasLeftOut  raftstore's TestLostNodesReturnAfterARecovery
 //	#503      a leader with a stalled disk keeps sending heartbeats          transport.check   raftstore's TestADiskThatHangsMovesTheLead
+//	none      a node that cannot store a term never learns of its leader     HeardLeader       raftstore's TestUnwritableNodeKnowsItsLeader
 //	#612      a leader waits forever to write to a failed pipeline           pipeline          TestFailedPipelineCloses
 //	#614      a leader whose writes fail is elected again                    Config.Unfit      raftstore's TestFailingLogWinsNoElection
 //	none      reverted disks use an index and a term twice                   history           raftstore's TestRevertedDisks

@@ -6,13 +6,17 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
-// Report is what a follower tells its leader about its disk. It travels as JSON in the Addr field of the response to entries,
-// which Raft never reads.
+// Report is what a follower tells its leader about its disk. It travels as JSON in the Addr field of a response, which Raft
+// never reads. The response to a heartbeat has only Unwritable.
 type Report struct {
 	NeedsState bool   `json:"needs_state,omitempty"` // its own is damaged, or from another history
 	Full       string `json:"full,omitempty"`        // says which disk has no room
+
+	Unwritable *health.Fault `json:"unwritable,omitempty"`
 }
 
 // follower is what this node knows about another, while it leads term.
@@ -20,7 +24,7 @@ type follower struct {
 	term    uint64
 	matched uint64 // it has accepted this node's log up to here
 	report  Report
-	heard   time.Time // when it sent the report
+	heard   time.Time // when it last responded
 
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
@@ -57,12 +61,26 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 	})
 }
 
+func (t *transport) recordHeartbeat(id raft.ServerID, term uint64, resp *raft.AppendEntriesResponse) {
+	if resp.Term > term { // it no longer follows this node
+		return
+	}
+
+	t.updateFollower(id, term, func(f *follower) {
+		f.report.Unwritable = reportIn(resp).Unwritable
+		f.heard = time.Now()
+	})
+}
+
 func (t *transport) updateFollower(id raft.ServerID, term uint64, update func(*follower)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	f := t.followers[id]
-	if f.term != term {
+	if f.term > term { // a late response
+		return
+	}
+	if f.term < term {
 		f = follower{term: term}
 	}
 	update(&f)
@@ -79,7 +97,7 @@ func (t *transport) follower(id raft.ServerID, term uint64) follower {
 	return follower{}
 }
 
-// LastReport returns what a follower has reported in the current term, and when. Both are zero if it has not responded to entries.
+// LastReport returns what a follower has reported in the current term, and when it last responded. Both may be zero.
 func (n *Node) LastReport(id raft.ServerID) (Report, time.Time) {
 	f := n.transport.follower(id, n.CurrentTerm())
 	return f.report, f.heard

@@ -93,7 +93,7 @@ func (t *transport) AppendEntries(
 	if lastIndex(req) == 0 {
 		heartbeat := *req
 		*leaderField(&heartbeat) = own.since(own.last).encode()
-		return t.Transport.AppendEntries(id, addr, &heartbeat, resp)
+		return t.sendHeartbeat(id, addr, &heartbeat, resp)
 	}
 	*leaderField(req) = own.encode()
 
@@ -113,6 +113,17 @@ func (t *transport) AppendEntries(
 
 	t.repair(id, addr, req)
 	return t.sendEntries(id, addr, req, resp)
+}
+
+func (t *transport) sendHeartbeat(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
+	if err := t.Transport.AppendEntries(id, addr, req, resp); err != nil {
+		return err
+	}
+
+	t.recordHeartbeat(id, req.Term, resp)
+	return nil
 }
 
 func (t *transport) sendEntries(

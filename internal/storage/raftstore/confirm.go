@@ -62,7 +62,7 @@ func (s *Store) Settled(ctx context.Context) (uint64, error) {
 		}
 	}
 
-	ctx, cancel := s.disk.untilBlocked(ctx)
+	ctx, cancel := s.commits.untilBlocked(ctx, storage.ErrNotLeader)
 	defer cancel()
 	if err := s.WaitApplied(ctx, last); err != nil {
 		return 0, err

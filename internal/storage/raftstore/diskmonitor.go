@@ -13,18 +13,15 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/clocktick"
-	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 const (
 	monitorInterval = time.Second
 
-	// hangLimit is how long a write may take before this node stops acting as leader. Raft's heartbeats do not touch the disk,
-	// so a stalled volume would otherwise block the whole cluster.
+	// hangLimit is how long a write may take before the disk counts as stalled. Raft's heartbeats do not touch the disk,
+	// so a stalled leader would otherwise block the whole cluster.
 	hangLimit = 5 * time.Second
-
-	// reportMaxAge is how long a silent follower counts as one with room.
-	reportMaxAge = 3 * time.Second
 
 	// fullAllowance is how many bytes of writes a leader accepts without room, so that it can become active or hand over.
 	// The rest of the log's file stays free for the entries that confirm reads.
@@ -33,83 +30,106 @@ const (
 	measureBytes = 1 << 20
 )
 
-var errHangs = errors.New("raftstore: the disk that holds the data is stalled: another node must become the leader")
+var errHangs = fmt.Errorf("a write has not returned for %s", hangLimit)
 
-// diskMonitor notices if this node's disk is full, failing or stalled, and if too few followers have room.
+// watchedLog is a log that reports on its writes.
+type watchedLog interface {
+	Busy() time.Duration
+	LastFailure() *logFailure
+}
+
+// diskMonitor notices if this node's disk is full, failing or stalled. A failure lasts until the same kind of write succeeds.
 type diskMonitor struct {
 	home   *home
-	log    logStore
+	log    watchedLog // nil in memory
 	nodeID string
 	// failurePause is how long the others have for an election after this node could not write its log.
 	failurePause time.Duration
 
-	full       atomicError // this node's disk
-	quorumFull atomicError // that of a follower which this leader needs
-	stalled    atomicError
+	full    atomic.Pointer[health.Fault]
+	stalled atomic.Pointer[health.Fault]
+	prober  prober
 
 	unmeasured atomic.Int64 // bytes admitted since the last measurement
 	overdrawn  atomic.Int64 // of fullAllowance
-
-	blockage atomic.Pointer[blockage]
-}
-
-// blockage is canceled with the cause while nothing can commit. Raft then resolves no futures.
-type blockage struct {
-	context.Context
-	cancel context.CancelCauseFunc
 }
 
 func newDiskMonitor(h *home, log logStore, c *raft.Config) *diskMonitor {
-	d := &diskMonitor{home: h, log: log, nodeID: string(c.LocalID), failurePause: abstainTimeouts * c.HeartbeatTimeout}
-	d.unblock()
+	d := &diskMonitor{home: h, nodeID: string(c.LocalID), failurePause: abstainTimeouts * c.HeartbeatTimeout}
+	d.log, _ = log.(watchedLog)
+	d.prober.home = h
 	d.measure()
 	return d
 }
 
-func (d *diskMonitor) unblock() {
-	ctx, cancel := context.WithCancelCause(context.Background())
-	d.blockage.Store(&blockage{ctx, cancel})
+// unwritable returns why this node can store nothing, or nil. Every request asks, so it takes no lock.
+func (d *diskMonitor) unwritable() *health.Fault {
+	if failure := d.logFailure(); failure != nil {
+		return d.describeUnwritable(failure.err)
+	}
+	if err := d.prober.volumeFailure(); err != nil {
+		return d.describeUnwritable(err)
+	}
+	return d.stalled.Load()
 }
 
-// blocked returns a context that is done once no write can commit.
-func (d *diskMonitor) blocked() context.Context { return d.blockage.Load().Context }
-
-// untilBlocked returns a context that also ends with blocked, for a wait that changes no data.
-func (d *diskMonitor) untilBlocked(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	blocked := d.blocked()
-	stop := context.AfterFunc(blocked, func() { cancel(fmt.Errorf("%w: %w", storage.ErrNotLeader, context.Cause(blocked))) })
-
-	return ctx, func() {
-		stop()
-		cancel(nil)
+func (d *diskMonitor) logFailure() *logFailure {
+	if d.log == nil {
+		return nil
 	}
+	return d.log.LastFailure()
 }
 
-// check returns an error while this node must neither lead nor stand for election.
-func (d *diskMonitor) check() error {
-	if err := d.stalled.Load(); err != nil {
-		return err
+// checkElectable returns an error while this node must neither lead nor stand for election.
+//
+// If every node's log has failed, only a new leader's entry can show that one works again. So a node may stand while it is
+// still unwritable, if nothing else is wrong with its disk.
+func (d *diskMonitor) checkElectable() error {
+	failure := d.logFailure()
+	isRetryDue := failure != nil && time.Since(failure.at) >= d.failurePause
+	diskWorks := d.stalled.Load() == nil && d.full.Load() == nil && d.prober.volumeFailure() == nil
+	if isRetryDue && diskWorks {
+		return nil
 	}
+	return d.unwritable().Err()
+}
 
-	log, ok := d.log.(interface{ LastFailure() *logFailure })
-	if !ok {
+// describe returns the fault that a failed write shows, or nil if err is nil.
+func (d *diskMonitor) describe(err error) *health.Fault {
+	if err == nil {
 		return nil
 	}
 
-	failure := log.LastFailure()
-	switch {
-	case failure == nil:
-		return nil
-	case time.Since(failure.at) < d.failurePause:
-		return cmp.Or(d.full.Load(), fmt.Errorf("raftstore: node %s cannot write to its log in %s: %w", d.nodeID, d.home.dir, failure.err))
-	default: // only another write can show that the log works, but not on a disk that is still full
-		return d.full.Load()
+	kind := health.DiskFailing
+	switch full := d.full.Load(); {
+	case errors.Is(err, errHangs):
+		kind = health.DiskStalled
+	case errors.Is(err, syscall.EROFS):
+		kind = health.DiskReadOnly
+	case full != nil:
+		return full
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		kind = health.DiskFull
+	case IsDamage(err) && d.home.stateDamage() != nil:
+		kind = health.DataDamaged
 	}
+
+	cause := err
+	if errno, ok := errors.AsType[syscall.Errno](err); ok { // the log has the whole chain
+		cause = errno
+	}
+	return &health.Fault{Kind: kind, NodeID: d.nodeID, Message: fmt.Sprintf("cannot write to %s on node %s: %v", d.home.dir, d.nodeID, cause)}
 }
 
-// admit returns an error if there is no room for entry. While a disk is full, it charges entry to fullAllowance.
-func (d *diskMonitor) admit(entry []byte) error {
+func (d *diskMonitor) describeUnwritable(err error) *health.Fault {
+	fault := *d.describe(err)
+	fault.Unwritable = true
+	return &fault
+}
+
+// admit returns an error if there is no room for entry, here or on a follower that the quorum needs. While a disk is full,
+// it charges entry to fullAllowance.
+func (d *diskMonitor) admit(entry []byte, fullFollower *health.Fault) error {
 	if bytes.HasPrefix(entry, []byte{restoreVersion, restoreAbort}) { // frees space
 		return nil
 	}
@@ -120,7 +140,7 @@ func (d *diskMonitor) admit(entry []byte) error {
 		d.measure()
 	}
 
-	full := cmp.Or(d.full.Load(), d.quorumFull.Load())
+	full := cmp.Or(d.full.Load(), fullFollower)
 	if full == nil {
 		d.renewAllowance()
 		return nil
@@ -144,19 +164,14 @@ func (d *diskMonitor) measure() {
 		return
 	}
 
-	d.full.Store(FullDisk(fmt.Sprintf("a disk is full: %v: %s on node %s has %d MiB free, but writes need %d MiB; "+
+	message := fmt.Sprintf("a disk is full: %v: %s on node %s has %d MiB free, but writes need %d MiB; "+
 		"free some space, or enlarge the volume",
-		syscall.ENOSPC, d.home.dir, d.nodeID, usage.AvailBytes>>20, writeReserve>>20)))
+		syscall.ENOSPC, d.home.dir, d.nodeID, usage.AvailBytes>>20, writeReserve>>20)
+	d.full.Store(&health.Fault{Kind: health.DiskFull, NodeID: d.nodeID, Message: message})
 }
 
-// FullDisk describes a disk without room, which may be another node's.
-type FullDisk string
-
-func (f FullDisk) Error() string { return string(f) }
-func (f FullDisk) Unwrap() error { return syscall.ENOSPC }
-
-// watchSpace runs until ctx is done. It is apart from watchProgress, because a measurement can hang with the disk.
-func (d *diskMonitor) watchSpace(ctx context.Context) {
+// watch measures the space, and repeats a failed probe, until ctx is done. It can hang with the disk.
+func (d *diskMonitor) watch(ctx context.Context) {
 	wasFull := d.full.Load() != nil
 	for awaitTick(ctx) {
 		d.measure()
@@ -165,27 +180,12 @@ func (d *diskMonitor) watchSpace(ctx context.Context) {
 			d.home.ensureReserve()
 		}
 		wasFull = isFull
-	}
-}
 
-// watchProgress runs until ctx is done.
-func (d *diskMonitor) watchProgress(ctx context.Context, p *peer) {
-	var lastIndex uint64 // as of the previous tick
-	for awaitTick(ctx) {
-		d.stalled.Store(d.findStall())
-		d.quorumFull.Store(findFullQuorum(p))
-
-		cause := d.stalled.Load()
-		if isStuck := p.raft.CommitIndex() < lastIndex; isStuck {
-			cause = cmp.Or(cause, d.quorumFull.Load())
+		if d.prober.failure.Load() != nil {
+			d.prober.start(time.Now())
+		} else if failure := d.logFailure(); failure != nil { // for checkElectable
+			d.prober.start(failure.at)
 		}
-
-		if cause != nil {
-			d.blockage.Load().cancel(cause)
-		} else if d.blocked().Err() != nil {
-			d.unblock()
-		}
-		lastIndex = p.raft.LastIndex()
 	}
 }
 
@@ -198,42 +198,25 @@ func awaitTick(ctx context.Context) bool {
 	}
 }
 
+// refreshStall returns the fault of a write that is taking too long, or nil. It does not touch the disk.
+func (d *diskMonitor) refreshStall() *health.Fault {
+	var fault *health.Fault
+	if err := d.findStall(); err != nil {
+		fault = d.describeUnwritable(err)
+	}
+
+	d.stalled.Store(fault)
+	return fault
+}
+
 func (d *diskMonitor) findStall() error {
-	log, onDisk := d.log.(interface{ Busy() time.Duration })
-	if onDisk && log.Busy() > hangLimit {
-		return cmp.Or(d.full.Load(), errHangs)
+	logHangs := d.log != nil && d.log.Busy() > hangLimit
+	if logHangs || d.prober.busy() >= hangLimit {
+		return errHangs
 	}
 
 	if s := d.home.current.Load(); s != nil && s.trouble.isStalled() {
-		return cmp.Or(d.full.Load(), s.trouble.damage.Load(), errHangs)
+		return cmp.Or(s.trouble.damage.Load(), s.trouble.persistentFailure(), errHangs)
 	}
 	return nil
-}
-
-// findFullQuorum returns the full disk of a follower, if p leads and has no majority without such followers.
-func findFullQuorum(p *peer) (full error) {
-	if p.raft.State() != raft.Leader {
-		return nil
-	}
-
-	voters, withRoom := 0, 0
-	for _, m := range p.members() {
-		if m.Suffrage != raft.Voter {
-			continue
-		}
-		voters++
-
-		report, heard := p.raft.LastReport(m.ID)
-		switch {
-		case report.Full != "":
-			full = FullDisk(report.Full)
-		case m.ID == p.id, time.Since(heard) < reportMaxAge:
-			withRoom++
-		}
-	}
-
-	if majorityHasRoom := 2*withRoom > voters; majorityHasRoom {
-		return nil
-	}
-	return full
 }

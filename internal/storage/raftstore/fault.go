@@ -12,20 +12,50 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
-var errForked = errors.New("this node's data is from another history than the leader's, probably because a volume was reverted; " +
-	"it is waiting for the leader's data")
+var (
+	errForked   = errors.New("this node's data is from another history than the leader's, probably because a volume was reverted")
+	errDiverged = errors.New("this node holds different data than the majority")
+)
 
-// Fault returns why another node should lead if one can, or nil. It does not touch the disk.
-func (s *Store) Fault() error {
-	if s.raft.Forked() {
-		return errForked
+// Fault returns this node's worst storage fault, or nil. It does not touch the disk, so call Probe first to test an idle one.
+func (s *Store) Fault() *health.Fault {
+	if fault := s.disk.unwritable(); fault != nil {
+		return fault
 	}
-	return cmp.Or(s.raft.Refusal(), s.disk.full.Load(), s.Damage(), s.disk.check(), s.home.stateFailure())
+	if s.raft.Forked() {
+		return s.newFault(health.DataForked, errForked)
+	}
+	if s.Verdict().Diverged {
+		return s.newFault(health.DataDiverged, errDiverged)
+	}
+
+	return cmp.Or(
+		s.newFault(health.LeaderRefused, s.raft.Refusal()),
+		s.disk.full.Load(),
+		s.newFault(health.DataDamaged, s.Damage()),
+		s.disk.describe(s.home.stateFailure()),
+		s.disk.describe(s.disk.prober.failure.Load()),
+	)
 }
+
+// newFault returns nil if err is nil.
+func (s *Store) newFault(kind health.Kind, err error) *health.Fault {
+	if err == nil {
+		return nil
+	}
+	return &health.Fault{Kind: kind, NodeID: string(s.id), Message: err.Error()}
+}
+
+// CanWrite is false while Fault is Unwritable. It is cheap enough for every request.
+func (s *Store) CanWrite() bool { return s.disk.unwritable() == nil }
+
+// IsStalled reports whether Fault is of the kind DiskStalled. It is as cheap as CanWrite.
+func (s *Store) IsStalled() bool { return s.disk.unwritable().HasKind(health.DiskStalled) }
 
 // Epoch returns the epoch of this node's last entry.
 func (s *Store) Epoch() storage.Epoch { return s.raft.Epoch() }
@@ -148,9 +178,9 @@ func (r replica) Export() (io.ReadCloser, int64, error) {
 
 func (r replica) Report() raftfix.Report {
 	h := r.fsm.home
-	report := raftfix.Report{NeedsState: h.stateDamage() != nil || h.purgeFailed.Load()}
-	if err := r.disk.full.Load(); err != nil {
-		report.Full = err.Error()
+	report := raftfix.Report{NeedsState: h.stateDamage() != nil || h.purgeFailed.Load(), Unwritable: r.disk.unwritable()}
+	if full := r.disk.full.Load(); full != nil {
+		report.Full = full.Message
 	}
 	return report
 }

@@ -90,7 +90,12 @@ func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error)
 		return nil, fmt.Errorf("raftstore: create the storage directory: %w", err)
 	}
 	h := &home{fs: fsys, dir: dir, logger: logger}
-	if h.lock, err = fsys.Lock(h.path(lockName)); err != nil {
+	h.lock, err = fsys.Lock(h.path(lockName))
+	if errors.Is(err, syscall.EROFS) {
+		return nil, fmt.Errorf("raftstore: the volume of %s is read-only, so mount it again. In Kubernetes, delete the pod: "+
+			"a restart of the container keeps the mount. See docs/operations/nodes.md#a-volume-is-stalled-or-read-only: %w", dir, err)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("raftstore: the storage directory %s is in use by another process: %w", dir, err)
 	}
 	if err := h.loadVerdict(); err != nil {
@@ -273,6 +278,12 @@ func (h *home) rewriteManifest() error {
 
 // flush makes s durable. Pebble retries forever, so flush gives up if the disk keeps failing while the home closes.
 func (h *home) flush(s *state) error {
+	// Even with nothing to flush, Pebble appends to its index, and panics if that fails.
+	if h.isReadOnly() {
+		s.trouble.report(syscall.EROFS)
+		return syscall.EROFS
+	}
+
 	done, err := s.db.AsyncFlush()
 	if err != nil {
 		return err

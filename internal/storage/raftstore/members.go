@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // Server is a member of the cluster.
@@ -84,6 +86,9 @@ func (s *Store) changeMembership(ctx context.Context, what string, do func(time.
 	if d, ok := ctx.Deadline(); ok {
 		timeout = max(time.Until(d), time.Millisecond)
 	}
+
+	ctx, cancel := s.commits.untilBlocked(ctx, storage.ErrUnknownOutcome)
+	defer cancel()
 	if err := s.await(ctx, func() error { return do(timeout).Error() }); err != nil {
 		return fmt.Errorf("raftstore: %s: %w", what, toStorageError(err))
 	}
@@ -105,9 +110,12 @@ func (s *Store) Servers() []Server {
 	return out
 }
 
-// Leader returns the leader as far as this node knows.
+// Leader returns the leader as far as this node knows. A node that cannot write never names itself.
 func (s *Store) Leader() (id, addr string, ok bool) {
 	a, i := s.raft.LeaderWithID()
+	if !s.CanWrite() {
+		a, i = s.raft.HeardLeader()
+	}
 	return string(i), string(a), i != ""
 }
 

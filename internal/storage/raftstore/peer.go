@@ -17,6 +17,7 @@ type peer struct {
 	raft         *raftfix.Node
 	fsm          *fsm
 	disk         *diskMonitor
+	commits      *commitMonitor
 	id           raft.ServerID
 	transferring atomic.Bool   // a leadership transfer is in progress, so new writes are rejected
 	closing      atomic.Bool   // Close has begun, so new writes are rejected
@@ -35,7 +36,7 @@ func (p *peer) writable() error {
 	case p.transferring.Load():
 		return errTransferring
 	}
-	if err := cmp.Or(context.Cause(p.disk.blocked()), p.fsm.paused.Load()); err != nil {
+	if err := p.checkCommits(); err != nil {
 		return fmt.Errorf("%w: %w", storage.ErrNotLeader, err)
 	}
 
@@ -45,6 +46,11 @@ func (p *peer) writable() error {
 	default:
 		return nil
 	}
+}
+
+// checkCommits returns why this node could commit nothing, even as the leader.
+func (p *peer) checkCommits() error {
+	return cmp.Or(p.disk.unwritable().Err(), context.Cause(p.commits.blocked()), p.fsm.paused.Load())
 }
 
 // await runs wait, which blocks on a Raft future. If ctx is done or the Store closes first, await returns,
@@ -65,7 +71,7 @@ func (p *peer) await(ctx context.Context, wait func() error) error {
 
 // barrier waits until all earlier entries are committed and applied locally, or a disk blocks that.
 func (p *peer) barrier(ctx context.Context) error {
-	ctx, cancel := p.disk.untilBlocked(ctx)
+	ctx, cancel := p.commits.untilBlocked(ctx, storage.ErrNotLeader)
 	defer cancel()
 	return p.await(ctx, func() error { return p.raft.Barrier(0).Error() })
 }

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,7 @@ func newProposals(p *peer, ending context.Context) *proposals {
 
 // propose replicates and applies entry, and returns its index. Its errors are those of Apply.
 func (p *proposals) propose(ctx context.Context, entry []byte, applied func(uint64)) (index uint64, err error) {
-	if err := p.peer.disk.admit(entry); err != nil {
+	if err := p.peer.disk.admit(entry, p.peer.commits.fullFollower.Load()); err != nil {
 		return 0, err
 	}
 
@@ -77,16 +78,16 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, waiters-1, (waitingBytes-size)>>20)
 	}
 
-	wait, cancel := context.WithCancel(ctx)
+	wait, cancel := p.peer.commits.untilBlocked(ctx, storage.ErrNotLeader)
 	defer cancel()
 	stop := context.AfterFunc(p.ending, cancel) // Close acquires all of inflight and never releases it
 	defer stop()
 
 	if err := p.inflight.Acquire(wait, weight); err != nil {
-		if ctx.Err() == nil { // so p.ending canceled the wait
+		if ctx.Err() == nil && p.ending.Err() != nil {
 			return storage.ErrClosed
 		}
-		return fmt.Errorf("raftstore: wait to write: %w", err)
+		return fmt.Errorf("raftstore: wait to write: %w", cmp.Or(ctx.Err(), context.Cause(wait)))
 	}
 	return nil
 }
@@ -106,7 +107,7 @@ func (p *proposals) submit(ctx context.Context, entry []byte, weight int64, appl
 		}
 	}
 
-	blocked := p.peer.disk.blocked()
+	blocked := p.peer.commits.blocked()
 	select {
 	case err := <-one.done:
 		return one.result(err)

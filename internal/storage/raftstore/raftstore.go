@@ -198,13 +198,13 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 		Snapshots: snapshots{h},
 		Transport: cfg.Transport,
 		Lease:     Lease(cfg.Heartbeat),
-		Unfit:     func() error { return cmp.Or(disk.check(), f.paused.Load(), abstention.check()) },
+		Unfit:     func() error { return cmp.Or(disk.checkElectable(), f.paused.Load(), abstention.check()) },
 	})
 	if err != nil {
 		return nil, fmt.Errorf("raftstore: start Raft: %w", err)
 	}
 
-	p := &peer{raft: r, fsm: f, disk: disk, id: rc.LocalID, closed: make(chan struct{})}
+	p := &peer{raft: r, fsm: f, disk: disk, commits: newCommitMonitor(), id: rc.LocalID, closed: make(chan struct{})}
 	f.peer.Store(p)
 	proposals := newProposals(p, ctx)
 	s := &Store{
@@ -220,8 +220,8 @@ func start(ctx context.Context, cfg Config, h *home, f *fsm, log logStore) (*Sto
 	p.electIfAlone()
 	s.running.Go(s.leadership.watch)
 	s.running.Go(s.flushes)
-	s.running.Go(func() { disk.watchSpace(ctx) })
-	s.running.Go(func() { disk.watchProgress(ctx, p) })
+	s.running.Go(func() { disk.watch(ctx) })
+	s.running.Go(func() { p.commits.watch(ctx, p) })
 	s.running.Go(func() { abstention.watch(ctx, s) })
 	return s, nil
 }
@@ -291,6 +291,7 @@ func (s *Store) Close() error {
 		<-s.closed
 		return nil
 	}
+	defer s.disk.prober.close()
 	s.home.closing.Store(true)
 	// Let the writes under way learn their outcome. Without a quorum the lease
 	// ends them; the limit is for a disk that hangs.

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,8 +51,9 @@ type retryLog struct {
 	readers sync.RWMutex // keeps mend from closing files that are being read
 	recent  recentLog
 
-	failure atomic.Pointer[logFailure]
-	damage  atomicError // of a log file or the manifest
+	failure  atomic.Pointer[logFailure] // of the last attempt to store entries
+	retrying atomic.Pointer[logFailure] // of a change that must not fail, until it succeeds
+	damage   atomicError                // of a log file or the manifest
 
 	begun atomic.Pointer[time.Time] // when the change under way began; nil: there is none
 
@@ -61,14 +63,14 @@ type retryLog struct {
 	ended  error      // a term was not saved, at the end: nothing may be stored on it
 }
 
-// logFailure is an attempt to store entries that has failed.
+// logFailure is a write that has failed.
 type logFailure struct {
 	err error
 	at  time.Time
 }
 
-// LastFailure returns nil unless the last attempt to store entries has failed.
-func (l *retryLog) LastFailure() *logFailure { return l.failure.Load() }
+// LastFailure returns nil unless a change is being retried, or the last attempt to store entries has failed.
+func (l *retryLog) LastFailure() *logFailure { return cmp.Or(l.retrying.Load(), l.failure.Load()) }
 
 func (l *retryLog) markDamaged(err error) {
 	if l.damage.Load() == nil {
@@ -121,6 +123,7 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 		err := l.attempt(do)
 		switch {
 		case err == nil && try > 0:
+			l.retrying.Store(nil)
 			l.logger.Info("the Raft log is writable again")
 			return nil
 		case err == nil, try > 0 && !must:
@@ -131,6 +134,8 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 		case try%60 == 1:
 			l.logger.Error("cannot write to the Raft log; this node is waiting until the log is writable", "error", err)
 		}
+
+		l.retrying.Store(&logFailure{err, time.Now()})
 		select {
 		case <-time.After(pause):
 			pause = timing.NextBackoff(pause, firstMendPause, longestMendPause)

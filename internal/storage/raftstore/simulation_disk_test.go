@@ -28,6 +28,11 @@ func (n *simNode) faultyDisk() vfs.FS {
 		if n.failing.Load() && op.Kind == errorfs.OpFileWriteAt && strings.HasSuffix(op.Path, ".wal") {
 			return syscall.EIO
 		}
+
+		isState := strings.Contains(op.Path, "/state-") // Pebble may panic
+		if n.readOnly.Load() && op.Kind.ReadOrWrite() == errorfs.OpIsWrite && !isState {
+			return syscall.EROFS
+		}
 		return nil
 	}
 	return simDisk{errorfs.Wrap(n.disk, errorfs.InjectorFunc(inject)), n}
@@ -63,7 +68,7 @@ func TestLeaderWithAFullDisk(t *testing.T) {
 		n.full.Store(true)
 		time.Sleep(2 * time.Second)
 
-		wantFullDisk(t, leader.store.Fault(), n)
+		wantFullDisk(t, leader.store.Fault().Err(), n)
 		wantFullDisk(t, writeUntilRefused(t, leader), n)
 
 		time.Sleep(20 * time.Second)

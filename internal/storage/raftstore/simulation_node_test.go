@@ -20,12 +20,14 @@ import (
 
 // simNode is a machine with its disk.
 type simNode struct {
-	sim     *simulation
-	id      raft.ServerID
-	disk    *vfs.MemFS
-	full    atomic.Bool                // the disk reports no free space
-	failing atomic.Bool                // the disk refuses all writes to the log
-	running atomic.Pointer[simProcess] // nil after a crash
+	sim      *simulation
+	id       raft.ServerID
+	disk     *vfs.MemFS
+	full     atomic.Bool                // the disk reports no free space
+	failing  atomic.Bool                // the disk refuses all writes to the log
+	readOnly atomic.Bool                // also those of its index, and of a probe
+	frozen   atomic.Bool                // writes to the log wait
+	running  atomic.Pointer[simProcess] // nil after a crash
 
 	beforeRename func() // optional; set it while the node is stopped
 }
@@ -188,6 +190,10 @@ func (l *simLog) write(do func() error) error {
 		}
 	}
 
+	for sim.nodes[l.process.id].frozen.Load() {
+		time.Sleep(100 * ms)
+	}
+
 	time.Sleep(2*ms + sim.upTo(8*ms))
 	return do()
 }
@@ -220,7 +226,7 @@ func (l *simLog) StoreLogs(entries []*raft.Log) error {
 			return err
 		}
 		if err != nil {
-			if !errors.Is(err, syscall.EIO) {
+			if !errors.Is(err, syscall.EIO) && !errors.Is(err, syscall.EROFS) {
 				sim.history.fail("%s cannot store entry %d: %v", p.id, first.Index, err)
 			}
 			return err

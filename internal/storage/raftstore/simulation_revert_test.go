@@ -300,7 +300,7 @@ func TestDisksFromBeforeTheClusterGrew(t *testing.T) {
 
 		for _, id := range s.ids[:5] {
 			store := s.nodes[id].running.Load().store
-			noError(t, store.Fault())
+			noError(t, store.Fault().Err())
 			if _, found := mustContents(t, store)["of five"]; !found {
 				t.Fatalf("%s lacks a write that three of five disks had", id)
 			}

@@ -37,6 +37,7 @@ type trouble struct {
 
 	last         error
 	lastAt       time.Time
+	hasWritten   bool      // a flush or compaction has succeeded since lastAt
 	failingSince time.Time // the start of the latest series of failures
 	stalledSince time.Time // zero unless Pebble holds writes back
 }
@@ -49,10 +50,29 @@ func (t *trouble) listener() *pebble.EventListener {
 		WriteStallEnd:   func() { t.setStalled(time.Time{}) },
 		ManifestCreated: func(i pebble.ManifestCreateInfo) { t.manifest.Store(&i.Path) },
 		FlushBegin:      func(pebble.FlushInfo) { t.jobs.Add(1) },
-		FlushEnd:        func(pebble.FlushInfo) { t.jobs.Add(-1) },
+		FlushEnd:        func(i pebble.FlushInfo) { t.endJob(i.Err) },
 		CompactionBegin: func(pebble.CompactionInfo) { t.jobs.Add(1) },
-		CompactionEnd:   func(pebble.CompactionInfo) { t.jobs.Add(-1) },
+		CompactionEnd:   func(i pebble.CompactionInfo) { t.endJob(i.Err) },
 	}
+}
+
+func (t *trouble) endJob(err error) {
+	t.jobs.Add(-1)
+	if err != nil {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.hasWritten = true
+}
+
+// isOver reports whether the latest series of failures has ended. Silence alone does not show that. The caller holds t.mu.
+func (t *trouble) isOver() bool {
+	if t.last == nil {
+		return true
+	}
+	return t.hasWritten && time.Since(t.lastAt) > troubleGap
 }
 
 // markDamaged keeps the first damage. It lasts until the state is replaced.
@@ -90,7 +110,7 @@ func (t *trouble) persistentFailure() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	if time.Since(t.lastAt) > troubleGap || t.lastAt.Sub(t.failingSince) < troubleGap {
+	if t.isOver() || t.lastAt.Sub(t.failingSince) < troubleGap {
 		return nil
 	}
 	return fmt.Errorf("raftstore: cannot write the state: %w", t.last)
@@ -101,10 +121,11 @@ func (t *trouble) report(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	if time.Since(t.lastAt) > troubleGap {
+	if t.isOver() {
 		t.failingSince = time.Now()
 	}
 	t.last, t.lastAt = err, time.Now()
+	t.hasWritten = false
 	t.fresh = true
 
 	if time.Since(t.logged) >= troubleEvery {

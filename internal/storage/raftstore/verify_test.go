@@ -69,7 +69,7 @@ func damageAndRepair(t *testing.T, nodes []*node, n *node, pattern string, damag
 		if n.LastRepair() == before {
 			return errors.Join(errors.New("no repair of "+path), n.Damage())
 		}
-		return n.Fault()
+		return n.Fault().Err()
 	})
 	if found := n.LastRepair().Damage; !strings.Contains(found.Error(), filepath.Dir(path)) {
 		t.Errorf("the damage of %s is reported as: %v", path, found)

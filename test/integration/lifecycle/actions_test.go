@@ -49,6 +49,7 @@ func actions() []action {
 		{"revert one volume", 3, revertOneVolume, hasPeers},
 		{"revert all volumes", 6, revertAllVolumes, nil},
 		{fillAction, 3, fillDisk, nil},
+		{breakAction, 5, breakVolumes, nil},
 		{"damage a file", 4, damageFile, nil},
 		{"step down", 2, stepDown, nil},
 		{"seal", 2, sealActiveNode, nil},

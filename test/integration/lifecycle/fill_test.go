@@ -31,7 +31,7 @@ func fillDisk(o *owner, c *choice) {
 
 	wasActive := slices.Contains(full, o.active)
 	for _, m := range full {
-		m.fillVolume()
+		m.volume.Fill()
 	}
 
 	healthy := o.without(full...)
@@ -61,7 +61,7 @@ func fillDisk(o *owner, c *choice) {
 	o.logf("    free the space")
 	watchReads(o, full, func() {
 		for _, m := range full {
-			m.freeVolume()
+			m.volume.Free()
 		}
 		for _, m := range full {
 			awaitNoFinding(o, doctor.Resources, "disk_space", m)

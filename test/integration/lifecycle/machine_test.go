@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
+	"github.com/strongroom/strongroom/test/helpers/volume"
 )
 
 // site has the machines, buckets and files of one run.
@@ -35,7 +36,7 @@ type site struct {
 	machines  []*machine
 	releases  []func()
 
-	mountsVolumes bool // each node gets a file system of its own, which can be filled
+	mountsVolumes bool // each node gets a file system of its own, which can be filled, frozen or made read-only
 }
 
 func newSite(t *testing.T, binary string) *site {
@@ -48,6 +49,9 @@ func newSite(t *testing.T, binary string) *site {
 
 func (s *site) close() {
 	for _, m := range s.machines {
+		if m.volume != nil {
+			m.volume.Thaw() // or the process could not exit
+		}
 		m.powerOff()
 	}
 	for _, release := range s.releases {
@@ -119,6 +123,7 @@ type machine struct {
 	trial             bool
 	endpoint          string // of the bucket, if the machine has its own
 	process           *cluster.Process
+	volume            *volume.Volume // nil without site.mountsVolumes
 }
 
 func (s *site) newMachine(role string) *machine {

@@ -54,13 +54,11 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
+	"github.com/strongroom/strongroom/test/helpers/volume"
 )
 
 func TestMain(m *testing.M) {
-	if err := enterMountNamespace(); err != nil {
-		fmt.Fprintln(os.Stderr, "create a mount namespace, which needs root:", err)
-		os.Exit(1)
-	}
+	volume.EnterNamespace()
 	testenv.Main(m)
 }
 
@@ -74,21 +72,24 @@ const (
 	resumedAfterFork     = "restore that names no snapshot after a fork and a resume"
 )
 
-// The scenarios with a disk that is old, full or damaged.
+// The scenarios with a disk that is old, full, damaged or unwritable.
 const (
-	olderMajority    = "older majority serves before the newest volume starts"
-	reusedTerm       = "older majority serves after an election that it has forgotten"
-	revertedTogether = "volumes of different moments start together"
-	abandonedBackup  = "backups are newer than the reverted volumes"
-	fullActiveNode   = "active node has a full disk, and a quorum has room"
-	fullQuorum       = "no quorum has room"
-	repairedDamage   = "node repairs a damaged file"
-	fatalDamage      = "damaged node must be replaced"
+	olderMajority        = "older majority serves before the newest volume starts"
+	reusedTerm           = "older majority serves after an election that it has forgotten"
+	revertedTogether     = "volumes of different moments start together"
+	abandonedBackup      = "backups are newer than the reverted volumes"
+	fullActiveNode       = "active node has a full disk, and a quorum has room"
+	fullQuorum           = "no quorum has room"
+	repairedDamage       = "node repairs a damaged file"
+	fatalDamage          = "damaged node must be replaced"
+	unwritableActiveNode = "active node cannot write, and a quorum can"
+	unwritableQuorum     = "no quorum can write"
 )
 
 var scenarios = []string{
 	rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode, emptyMajority, resumedAfterFork,
 	olderMajority, reusedTerm, revertedTogether, abandonedBackup, fullActiveNode, fullQuorum, repairedDamage, fatalDamage,
+	unwritableActiveNode, unwritableQuorum,
 }
 
 func TestLifecycle(t *testing.T) {
@@ -237,7 +238,7 @@ func plans() *rapid.Generator[plan] {
 // run plays one plan. It reports a violation to t, and then keeps the servers' files.
 func run(t *testing.T, binary string, p plan, total *tally) {
 	site := newSite(t, binary)
-	site.mountsVolumes = slices.ContainsFunc(p.Steps, func(s step) bool { return s.Action == fillAction })
+	site.mountsVolumes = slices.ContainsFunc(p.Steps, func(s step) bool { return s.Action == fillAction || s.Action == breakAction })
 	o := newOwner(t, site, p.Setup)
 	defer func() {
 		o.client.stop()

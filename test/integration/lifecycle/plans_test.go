@@ -154,6 +154,7 @@ func fixedPlans() map[string]plan {
 				{"fill a disk", 0, busy},     // of the active node
 				{"damage a file", 0, busy},   // a table of the active node
 				{"damage a file", 10, quiet}, // the log of a standby
+				{breakAction, 0, busy},       // that of the active node turns read-only
 			},
 			Finish: checkSameData,
 		},
@@ -164,6 +165,7 @@ func fixedPlans() map[string]plan {
 				{"revert all volumes", 24, busy}, // with backups before and after
 				{"fill a disk", 0, quiet},
 				{"damage a file", 8, quiet}, // the manifest, while the node is off
+				{breakAction, 1, busy},      // it freezes
 			},
 			Finish: checkSameData,
 		},

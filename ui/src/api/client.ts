@@ -91,7 +91,10 @@ async function fail(response: Response, path: string): Promise<ApiError> {
   const text = await response.text().catch(() => '')
   try {
     const body = JSON.parse(text) as { errors?: string[]; data?: unknown }
-    return new ApiError(response.status, body.errors ?? [], path, body.data)
+    const error = new ApiError(response.status, body.errors ?? [], path, body.data)
+    const outage = response.headers.get('X-Strongroom-Outage')
+    if (outage) error.outage = JSON.parse(outage)
+    return error
   } catch {
     const isPage = !response.headers.get('Content-Type')?.startsWith('application/')
     if (isPage && [400, 401, 403, 404].includes(response.status)) return proxyError(response.status, path)

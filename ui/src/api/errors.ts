@@ -1,9 +1,14 @@
 import type { Operation } from './operations'
 
+/** The header X-Strongroom-Outage. */
+export type Outage = { reason: string; faults?: { message: string }[] }
+
 /** The server refused, or could not be asked: `status` is HTTP's, 0 when no answer came. */
 export class ApiError extends Error {
   /** Set if the request used the session's token and namespace, so that explain-self can explain a denial. */
   operation?: Operation
+  /** Set if the server refuses every request. */
+  outage?: Outage
 
   constructor(
     readonly status: number,

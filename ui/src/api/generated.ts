@@ -704,6 +704,14 @@ export interface components {
             suggestion?: string;
             summary: string;
         };
+        Fault: {
+            /** @description disk_full, disk_read_only, disk_stalled, disk_failing, data_damaged, data_forked, data_diverged, leader_refused, audit_disk_full or audit_failing. */
+            kind: string;
+            message: string;
+            node_id: string;
+            /** @description Whether the node can store nothing, so that it only forwards requests. */
+            unwritable: boolean;
+        };
         Finding: {
             /** @enum {string} */
             code: "root_token" | "wildcard_role" | "unreadable_policy" | "missing_policy" | "unmatched_rule" | "unused_policy";
@@ -2957,6 +2965,8 @@ export interface components {
             cluster_name?: string;
             echo_duration_ms: number;
             enterprise: boolean;
+            /** @description Why this node is not healthy. */
+            fault?: components["schemas"]["Fault"];
             /** @description Whether this standby knows which node is active. Set only on a standby. */
             ha_connection_healthy?: boolean;
             initialized: boolean;
@@ -2975,7 +2985,7 @@ export interface components {
             trial?: boolean;
             /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
-            /** @description Set if this node's storage or audit devices fail. The status code does not change. */
+            /** @description Set if this node's storage or audit devices fail. */
             warnings?: string[];
         };
         SysInitialized: {
@@ -3474,6 +3484,8 @@ export interface components {
             build_date: string;
             cluster_id?: string;
             cluster_name?: string;
+            /** @description Why this node is not healthy. */
+            fault?: components["schemas"]["Fault"];
             initialized: boolean;
             migration: boolean;
             /** @description Total number of key shares. */
@@ -3500,6 +3512,8 @@ export interface components {
             trial?: boolean;
             /** @description Type of the seal, such as shamir. */
             type: string;
+            /** @description Whether this node can neither write nor forward requests. */
+            unavailable?: boolean;
             /** @description Present only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data. */
             vault_data?: string;
             /** @description The Vault version whose API this server implements. Clients use it for version checks. */
@@ -8080,6 +8094,7 @@ export type DryRun = components['schemas']['DryRun'];
 export type Effect = components['schemas']['Effect'];
 export type Envelope = components['schemas']['Envelope'];
 export type Explanation = components['schemas']['Explanation'];
+export type Fault = components['schemas']['Fault'];
 export type Finding = components['schemas']['Finding'];
 export type Grant = components['schemas']['Grant'];
 export type Hint = components['schemas']['Hint'];

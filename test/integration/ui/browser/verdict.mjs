@@ -71,7 +71,9 @@ export async function refresh() {
     await respond({ json }, 'ok')
   }
   await page.clock.fastForward(30_000)
-  await respond({ status: 503, json: { errors: ['local node not active but active cluster node not found'] } }, 'critical')
+  const outage = { reason: 'no_active_node', faults: [{ message: 'On node a, the data volume is stalled.' }] }
+  await respond({ status: 503, headers: { 'X-Strongroom-Outage': JSON.stringify(outage) }, json: { errors: ['any text'] } }, 'critical')
+  await card(page).getByText(outage.faults[0].message).waitFor()
   await page.clock.fastForward(15_000)
   await setVisibility(page, 'visible')
   await setVisibility(page, 'hidden')

@@ -1,7 +1,7 @@
 import { queryOptions, useQuery } from '@tanstack/react-query'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { read } from '../../api/client'
-import { explain, isMissing } from '../../api/errors'
+import { ApiError, explain, isMissing, type Outage } from '../../api/errors'
 import type { DoctorCheck, DoctorReport } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Badge, counted, Loading } from '../../kit'
@@ -11,11 +11,16 @@ import { When, withTimes } from '../../kit/When'
 const interval = 30_000
 
 /** The refusals that `vault operator doctor` reports as critical. */
-const outages = [
-  ['active cluster node not found', 'There is no active node, because this node cannot reach a quorum.'],
-  ['Vault is sealed', 'This node is sealed.'],
-  ['no audit device could record', 'No audit device works on the active node, so it rejects requests.'],
-] as const
+const reasons: Record<string, string> = {
+  no_active_node: 'There is no active node.',
+  sealed: 'This node is sealed.',
+  not_audited: 'No audit device works on the active node, so it rejects requests.',
+}
+
+function describeOutage({ reason, faults = [] }: Outage) {
+  const sentences = [reasons[reason] ?? 'The cluster refuses requests.', ...faults.map((fault) => fault.message)]
+  return `${sentences.join(' ')} For the next step, run “vault operator doctor”.`
+}
 
 const doctor = queryOptions({
   queryKey: ['doctor'],
@@ -30,8 +35,7 @@ const doctor = queryOptions({
     try {
       return (await read('sys/doctor', { signal, query })).data
     } catch (e) {
-      const outage = outages.find(([phrase]) => e instanceof Error && e.message.includes(phrase))
-      if (outage) return { status: 'critical', summary: outage[1], checked_at: '', checks: [] }
+      if (e instanceof ApiError && e.outage) return { status: 'critical', summary: describeOutage(e.outage), checked_at: '', checks: [] }
       const cause = signal.aborted ? 'The server did not respond in time.' : isMissing(e) ? 'The node runs an older release.' : explain(e).what
       return { status: 'unknown', summary: `The cluster could not be checked. ${cause}`, checked_at: '', checks: [] }
     }

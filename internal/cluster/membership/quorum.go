@@ -1,0 +1,115 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+)
+
+// Raft uses a new list of voters before it commits it. If most of them cannot write, the change can be neither committed nor
+// undone. So every member makes a write first.
+
+// checkRemoval returns an error if the cluster cannot do without the vote of id.
+func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
+	remaining := votersWithout(m, id)
+	unfit := map[string]string{}
+	leaver, _ := m.FindMember(id)
+	if leaver.Voter {
+		unfit = r.findUnfit(ctx, m, remaining)
+	}
+
+	refusal := fmt.Sprintf("the cluster would lose quorum without %q, so it was not removed", id)
+	if err := requireQuorum(ctx, m, remaining, unfit, refusal); err != nil {
+		return err
+	}
+
+	if leaver.Voter && len(remaining) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
+		return engine.Invalidf("%q was not removed, because the only other voter may hold wrong data: "+
+			"see docs/operations/data-mismatch.md", id)
+	}
+	return nil
+}
+
+// findUnfit returns the problem of each of the voters that does not respond, or has a storage fault.
+func (r *Roster) findUnfit(ctx context.Context, m *member.Member, voters []string) map[string]string {
+	unfit := map[string]string{}
+	states := r.reports.pollMembers(ctx, m)
+	for _, id := range voters {
+		if st, responds := states[id]; !responds {
+			unfit[id] = "it does not respond"
+		} else if st.Fault.IsStorage() {
+			unfit[id] = st.Fault.Kind.Problem()
+		}
+	}
+	return unfit
+}
+
+// checkAdmission returns an error unless the other voters can commit without id, which joins or has lost its disk.
+func checkAdmission(ctx context.Context, m *member.Member, id string) error {
+	return requireQuorum(ctx, m, votersWithout(m, id), nil, fmt.Sprintf("too few voters can write, so %q cannot join", id))
+}
+
+// checkPromotion returns an error unless id and most of the future voters can write.
+func checkPromotion(ctx context.Context, m *member.Member, id string) error {
+	voters := append(votersWithout(m, id), id)
+	areEnough := func(wrote []string) bool { return slices.Contains(wrote, id) && isMajority(wrote, voters, nil) }
+
+	wrote, err := m.Store.TestMembers(ctx, areEnough)
+	if err != nil {
+		return err
+	}
+	if !areEnough(wrote) {
+		return fmt.Errorf("%q cannot become a voter yet, because only these members completed a test write: %s", id, strings.Join(wrote, ", "))
+	}
+	return nil
+}
+
+// requireQuorum returns an error that starts with refusal, unless most of the voters complete a write. The unfit ones do not count.
+func requireQuorum(ctx context.Context, m *member.Member, voters []string, unfit map[string]string, refusal string) (err error) {
+	areEnough := func(wrote []string) bool { return isMajority(wrote, voters, unfit) }
+
+	wrote := voters
+	if canSucceed := areEnough(voters); canSucceed {
+		wrote, err = m.Store.TestMembers(ctx, areEnough)
+		if err != nil {
+			return err
+		}
+	}
+	if areEnough(wrote) {
+		return nil
+	}
+
+	var problems []string
+	for _, id := range voters {
+		if problem, found := unfit[id]; found {
+			problems = append(problems, id+": "+problem)
+		} else if !slices.Contains(wrote, id) {
+			problems = append(problems, id+": it did not complete a test write in time")
+		}
+	}
+	return engine.Errorf(engine.Unavailable, "%s: run \"vault operator doctor\", and first repair or remove the voters that cannot write (%s)",
+		refusal, strings.Join(problems, "; "))
+}
+
+func isMajority(wrote, voters []string, unfit map[string]string) bool {
+	count := 0
+	for _, id := range voters {
+		if slices.Contains(wrote, id) && unfit[id] == "" {
+			count++
+		}
+	}
+	return 2*count > len(voters)
+}
+
+func votersWithout(m *member.Member, id string) (ids []string) {
+	for _, s := range m.Store.Servers() {
+		if s.Voter && s.ID != id {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,135 @@
+package node
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/timing"
+)
+
+// Health is the one answer to "can this node do its job?" (ADR 47).
+type Health struct {
+	Fault       *health.Fault // nil on a healthy node
+	Active      bool          // it leads, is unsealed, and can commit
+	Forwards    bool          // another node leads
+	Unavailable bool          // it can neither write nor forward, so clients must go elsewhere
+}
+
+// Health touches neither the disk nor the network.
+func (n *Node) Health() Health {
+	h := Health{Fault: n.Fault()}
+	m := n.Member()
+	if m == nil {
+		return h
+	}
+
+	leaderID, _, hasLeader := m.Store.Leader()
+	h.Active = n.isActive(m)
+	h.Forwards = hasLeader && leaderID != n.config.NodeID
+	h.Unavailable = !m.Store.CanWrite() && !h.Forwards
+	return h
+}
+
+// isActive asks the store too, because the Session outlives a step-down: Raft writes to disk before it announces one.
+func (n *Node) isActive(m *member.Member) bool { return n.session.Load() != nil && m.Store.Leads() }
+
+// Fault returns Health.Fault.
+func (n *Node) Fault() *health.Fault { return cmp.Or(n.storageFault(), n.faults.auditFault.Load()) }
+
+func (n *Node) storageFault() *health.Fault {
+	if n.config.StorageFault != nil {
+		return n.config.StorageFault()
+	}
+	if m := n.Member(); m != nil {
+		return m.Store.Fault()
+	}
+	return nil
+}
+
+// canServe reports whether m may serve requests from its own data.
+func canServe(m *member.Member) bool {
+	return !m.Barrier.Sealed() && !m.Diverged() && m.Store.CanWrite()
+}
+
+// Outage adds the known faults of all members to the reason for a refusal. Anyone may read the result.
+// The request may have seen faults that no monitor has confirmed yet. Those may be nil.
+func (n *Node) Outage(reason health.Reason, seen ...*health.Fault) health.Outage {
+	o := health.Outage{Reason: reason}
+	m := n.Member()
+	if m == nil {
+		return o
+	}
+
+	o.Addresses = map[string]string{}
+	for _, s := range m.Store.Servers() {
+		fault := n.knownFault(m, s.ID)
+		for _, other := range seen {
+			if other != nil && other.NodeID == s.ID {
+				fault = cmp.Or(fault, other)
+			}
+		}
+		if fault == nil {
+			continue
+		}
+
+		o.Faults = append(o.Faults, fault.Public())
+		if fault.IsVolumeDown() {
+			o.Namespace = n.config.Checkup.Namespace
+			o.Addresses[s.ID] = s.Address
+		}
+	}
+	return o
+}
+
+// LacksQuorum reports whether too few voters can write. Waiting for an election is then useless.
+func (n *Node) LacksQuorum() bool {
+	m := n.Member()
+	if m == nil {
+		return false
+	}
+	if m.LeadsWithoutQuorum() {
+		return true
+	}
+
+	voters, unwritable := 0, 0
+	for _, s := range m.Store.Servers() {
+		if !s.Voter {
+			continue
+		}
+
+		voters++
+		if fault := n.knownFault(m, s.ID); fault != nil && fault.Unwritable {
+			unwritable++
+		}
+	}
+	return unwritable > 0 && 2*unwritable >= voters
+}
+
+func (n *Node) knownFault(m *member.Member, id string) *health.Fault {
+	if id == n.config.NodeID {
+		return n.Fault()
+	}
+
+	var polled *health.Fault
+	if states := n.peerStates.Load(); states != nil {
+		polled = (*states)[id].Fault
+	}
+	return cmp.Or(m.Store.FollowerFault(id), polled)
+}
+
+// watchHealth publishes the node's condition, and asks the other members for their faults while no node is active.
+// It neither reads nor logs, so it continues if the node's loop waits for a disk.
+func (n *Node) watchHealth(ctx context.Context) {
+	for timing.Sleep(ctx, clocktick.Until(faultCheckInterval)) {
+		n.notifyWatchers()
+
+		if h := n.Health(); h.Active || h.Forwards {
+			n.peerStates.Store(nil)
+		} else {
+			n.peerStates.Store(new(n.Member().FetchPeerStates(ctx)))
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package raftstore
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/timing"
+)
+
+// Leads reports whether this node is the leader, can commit as far as it knows, and has heard from a majority too recently for
+// another election. It writes nothing, so it is for status. Reads need Confirm.
+func (s *Store) Leads() bool {
+	_, leader := s.raft.LeaderWithID()
+	if leader != s.id || s.checkCommits() != nil {
+		return false
+	}
+
+	// Raft checks this too, but not while its main loop waits for the disk.
+	timeout := s.raft.ReloadableConfig().HeartbeatTimeout
+	return s.hasMajority(func(id raft.ServerID) bool {
+		_, heard := s.raft.LastReport(id)
+		return time.Since(heard) < timeout
+	})
+}
+
+// LeadsWithoutQuorum reports whether writes fail with ErrNoQuorum.
+func (s *Store) LeadsWithoutQuorum() bool {
+	return errors.Is(context.Cause(s.commits.blocked()), ErrNoQuorum) && s.raft.State() == raft.Leader
+}
+
+// FollowerFault returns why a follower of this leader cannot write, if it has just reported that.
+func (s *Store) FollowerFault(id string) *health.Fault {
+	report, heard := s.raft.LastReport(raft.ServerID(id))
+	if time.Since(heard) > reportMaxAge {
+		return nil
+	}
+	return report.Unwritable
+}
+
+// TestMembers has every member append an empty entry to its log, which nodes of all releases do with a synced write.
+// It returns the members that have done so, as soon as they are enough, or after a few seconds. This node must lead.
+func (s *Store) TestMembers(ctx context.Context, areEnough func(ids []string) bool) (ids []string, err error) {
+	if err := s.writable(); err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, hangLimit)
+	defer cancel()
+	index := s.raft.LastIndex() + 1
+	_ = s.barrier(ctx) // the members' indexes tell more than its error
+
+	for {
+		if s.raft.State() != raft.Leader {
+			return nil, storage.ErrNotLeader
+		}
+
+		ids = s.membersWithEntry(index)
+		if areEnough(ids) {
+			return ids, nil
+		}
+		if slept := timing.Sleep(ctx, barrierRetry); !slept {
+			return ids, nil
+		}
+	}
+}
+
+func (p *peer) membersWithEntry(index uint64) (ids []string) {
+	for _, m := range p.members() {
+		stored := p.raft.MatchIndex(m.ID)
+		if m.ID == p.id {
+			stored = p.raft.LastIndex()
+		}
+		if stored >= index {
+			ids = append(ids, string(m.ID))
+		}
+	}
+	return ids
+}
+
+// hasMajority reports whether this node and the other voters that count are a majority.
+func (p *peer) hasMajority(counts func(raft.ServerID) bool) bool {
+	voters, counted := 0, 0
+	for _, m := range p.members() {
+		if m.Suffrage != raft.Voter {
+			continue
+		}
+
+		voters++
+		if m.ID == p.id || counts(m.ID) {
+			counted++
+		}
+	}
+	return 2*counted > voters
+}

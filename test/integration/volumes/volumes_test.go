@@ -1,0 +1,280 @@
+//go:build faults
+
+package volumes
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/test/helpers/apt"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+)
+
+// forEachFault runs test with a volume that freezes, and with one that turns read-only.
+func forEachFault(t *testing.T, test func(*testing.T, health.Kind)) {
+	t.Parallel()
+	for _, kind := range []health.Kind{health.DiskStalled, health.DiskReadOnly} {
+		t.Run(string(kind), func(t *testing.T) { test(t, kind) })
+	}
+}
+
+func (s *site) breakVolume(n *cluster.Node, kind health.Kind) {
+	if kind == health.DiskStalled {
+		s.volumes[n].Freeze()
+	} else {
+		s.volumes[n].Abort()
+	}
+}
+
+// cure follows the runbook.
+func (s *site) cure(kind health.Kind, nodes ...*cluster.Node) {
+	for _, n := range nodes {
+		if kind == health.DiskStalled {
+			s.volumes[n].Thaw()
+			continue
+		}
+
+		s.must(n.Terminate())
+		s.volumes[n].Remount()
+		s.must(n.Restart(s.t.Context()))
+	}
+
+	for _, n := range nodes {
+		poll.Within(s.t, time.Minute, func() error { return s.Unseal(s.t.Context(), n) })
+	}
+	s.await(nodes[0], "GET", "secret/a", "", 200, `"k":"v"`)
+	s.awaitHealthy()
+}
+
+func describe(n *cluster.Node, kind health.Kind) string {
+	return "On node " + n.Name + ", " + kind.Problem()
+}
+
+func TestOneOfThreeCannotWrite(t *testing.T) {
+	forEachFault(t, func(t *testing.T, kind health.Kind) {
+		t.Parallel()
+		for i, role := range []string{"active", "standby"} {
+			t.Run(role, func(t *testing.T) {
+				s := newSite(t, 3, "")
+				broken, healthy := s.Nodes[i], s.Nodes[2]
+				s.breakVolume(broken, kind)
+
+				s.must(s.checkDoctor(healthy, describe(broken, kind))) // the first request of an idle cluster
+				s.await(broken, "GET", "sys/health", "", 429, string(kind))
+				s.want(broken, "GET", "sys/leader", "", 200, `"is_self":false`)
+				s.want(broken, "GET", readiness, "", 200, "")
+				s.want(broken, "PUT", "secret/b", `{"k":"new"}`, 204, "")
+				s.want(broken, "GET", "secret/b", "", 200, "new")
+				s.must(s.checkDoctor(broken, broken.Data))
+				s.await(healthy, "GET", "sys/storage/raft/autopilot/state", "", 200, `{"healthy":false,"failure_tolerance":0`)
+
+				s.await(healthy, "PUT", "sys/step-down", "", 204, "") // it cannot store the new term
+				s.await(broken, "PUT", "secret/b", `{"k":"newer"}`, 204, "")
+				s.cure(kind, broken)
+			})
+		}
+	})
+}
+
+func TestRemovalNeedsVotersThatWrite(t *testing.T) {
+	forEachFault(t, func(t *testing.T, kind health.Kind) {
+		s := newSite(t, 3, "")
+		active := s.Nodes[0]
+		s.breakVolume(s.Nodes[1], kind)
+
+		s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-2"}`, 503, "(vault-1: ")
+		s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-1"}`, 204, "")
+		s.want(active, "PUT", "secret/b", `{"k":"v"}`, 204, "")
+	})
+}
+
+// majorities are the ways to break most nodes: those from the index first to last.
+var majorities = map[string]struct{ nodes, first, last int }{
+	"single server":      {1, 0, 0},
+	"active and standby": {3, 0, 1},
+	"both standbys":      {3, 1, 2},
+	"all":                {3, 0, 2},
+}
+
+func TestMajorityCannotWrite(t *testing.T) {
+	forEachFault(t, func(t *testing.T, kind health.Kind) {
+		t.Parallel()
+		for name, c := range majorities {
+			t.Run(name, func(t *testing.T) {
+				s := newSite(t, c.nodes, "")
+				broken := s.Nodes[c.first : c.last+1]
+				for _, n := range broken {
+					s.breakVolume(n, kind)
+				}
+
+				s.must(s.checkDoctor(s.Nodes[0], "[volume_unwritable]"))
+				for _, n := range s.Nodes {
+					for _, b := range broken {
+						s.await(n, "PUT", "secret/b", `{"k":"v"}`, 503, describe(b, kind))
+					}
+					s.must(s.checkDoctor(n, describe(broken[0], kind)))
+					s.want(n, "GET", "sys/leader", "", 200, `"is_self":false`)
+					if got := s.call(n, "GET", "sys/health", ""); got.status == 200 || strings.Contains(got.body, n.Data) {
+						t.Errorf("%s is active, or reveals its directory: %+v", n.Name, got)
+					}
+				}
+
+				if hasLostLeader := c.first == 0; hasLostLeader {
+					s.wantUnavailable(broken[0])
+				}
+				s.cure(kind, broken...)
+			})
+		}
+	})
+}
+
+func (s *site) wantUnavailable(n *cluster.Node) {
+	if got := s.call(n, "GET", readiness, ""); got.status != 503 || !got.closes {
+		s.t.Errorf("%s is ready, or keeps the connection: %+v", n.Name, got)
+	}
+	if out, code := s.cli(n, "status"); code != 1 {
+		s.t.Errorf("vault status exits with %d:\n%s", code, out)
+	}
+}
+
+func TestFullVolumes(t *testing.T) {
+	t.Parallel()
+	for name, c := range majorities {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, c.nodes, "")
+			full := s.Nodes[c.first : c.last+1]
+			for _, n := range full {
+				s.volumes[n].Fill()
+			}
+
+			for _, n := range s.Nodes {
+				s.await(n, "PUT", "secret/b", `{"k":"`+strings.Repeat("x", 300<<10)+`"}`, 503, "a disk is full")
+				s.await(n, "GET", "secret/a", "", 200, `"k":"v"`)
+				s.must(s.checkDoctor(n, "[disk_space]"))
+			}
+
+			for _, n := range full {
+				s.volumes[n].Free()
+			}
+			s.awaitHealthy()
+		})
+	}
+}
+
+// allOnOneVolume is a server on an SD card.
+const allOnOneVolume = `log_file = "VOLUME/logs/vault.log"
+pid_file = "VOLUME/logs/pid"
+audit "file" "main" { file_path = "VOLUME/logs/audit.log" }`
+
+func TestLogsOnTheSameVolume(t *testing.T) {
+	forEachFault(t, func(t *testing.T, kind health.Kind) {
+		t.Parallel()
+		for _, nodes := range []int{1, 3} {
+			t.Run(strconv.Itoa(nodes), func(t *testing.T) {
+				s := newSite(t, nodes, allOnOneVolume)
+				n := s.Nodes[0]
+				s.breakVolume(n, kind)
+
+				s.must(s.checkDoctor(n, describe(n, kind)))
+				s.want(n, "GET", "sys/leader", "", 200, `"is_self":false`)
+				if nodes > 1 {
+					s.await(n, "PUT", "secret/b", `{"k":"v"}`, 204, "")
+				}
+				s.cure(kind, n)
+			})
+		}
+	})
+}
+
+func TestSIGTERMOnAFrozenVolume(t *testing.T) {
+	s := newSite(t, 3, allOnOneVolume)
+	n := s.Nodes[0]
+	s.volumes[n].Freeze()
+	s.must(syscall.Kill(n.PID(), syscall.SIGTERM))
+
+	// The kernel keeps a thread that waits for the disk, so nobody can reap the process yet.
+	poll.Until(t, "the main thread has exited", func() bool {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.PID()))
+		return err != nil || strings.Contains(string(stat), ") Z ")
+	})
+	for _, addr := range []string{strings.TrimPrefix(n.Addr, "http://"), n.ClusterAddr} {
+		if conn, err := net.Dial("tcp", addr); err == nil {
+			conn.Close()
+			t.Errorf("%s is still open", addr)
+		}
+	}
+	s.await(s.Nodes[1], "GET", "secret/a", "", 200, `"k":"v"`)
+
+	s.volumes[n].Thaw()
+	n.Kill()
+	s.must(n.Restart(t.Context()))
+	s.cure(health.DiskStalled, n)
+}
+
+func TestStartOnAReadOnlyVolumeNamesTheCure(t *testing.T) {
+	s := newSite(t, 1, "")
+	n := s.Nodes[0]
+	s.volumes[n].Abort()
+
+	if err := n.Restart(t.Context()); err == nil || !strings.Contains(err.Error(), "delete the pod") {
+		t.Error(err)
+	}
+}
+
+func TestSlowDiskKeepsItsPlace(t *testing.T) {
+	hasStrace := func() bool {
+		_, err := exec.LookPath("strace")
+		return err == nil
+	}
+	if err := apt.Install("strace", "", hasStrace); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, delay := range []time.Duration{50 * time.Millisecond, time.Second} {
+		t.Run(delay.String(), func(t *testing.T) {
+			s := newSite(t, 3, "")
+			active := s.Nodes[0]
+			for _, n := range s.Nodes {
+				s.delaySyncs(n, delay)
+			}
+
+			for _, n := range s.Nodes {
+				s.want(n, "PUT", "secret/b", `{"k":"v"}`, 204, "")
+				s.want(n, "GET", "sys/doctor", "", 200, "so 1 can fail")
+				s.want(active, "GET", "sys/health", "", 200, "")
+			}
+			s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-2"}`, 204, "")
+
+			for _, n := range s.Nodes {
+				log, err := os.ReadFile(n.Log())
+				s.must(err)
+				if bytes.Contains(log, []byte("no longer active")) || bytes.Contains(log, []byte("has a fault")) {
+					t.Errorf("%s has lost its place", n.Name)
+				}
+			}
+		})
+	}
+}
+
+// delaySyncs returns once the node has had a slow sync.
+func (s *site) delaySyncs(n *cluster.Node, delay time.Duration) {
+	tracer, err := s.Run("strace-"+n.Name, exec.Command("strace", "-f", "-qq", "-p", strconv.Itoa(n.PID()),
+		"-e", "signal=none", "-e", "trace=fsync,fdatasync", "-e", fmt.Sprint("inject=fsync,fdatasync:delay_exit=", delay.Microseconds())))
+	s.must(err)
+	s.t.Cleanup(tracer.Kill)
+
+	poll.Until(s.t, "a sync is delayed", func() bool {
+		s.want(n, "PUT", "secret/b", `{"k":"v"}`, 204, "")
+		return strings.Contains(tracer.Tail(), "DELAYED")
+	})
+}
