@@ -188,7 +188,7 @@ bench: build ## measure speed against a bare net/http server, or against Vault w
 # SIMULATION_SEED=N sets the first seed. A run uses one core.
 simulation: ## simulate Raft clusters under overlapping faults for SIMULATION_MINUTES (10), and check their logs, data and reads
 	SIMULATION_MINUTES=$${SIMULATION_MINUTES:-10} go test -count=1 -timeout 0 -v -run '^TestSimulation$$' ./internal/storage/raftstore
-	SIMULATION_MINUTES=2 go test -count=1 -v -run '^TestRevertedDisks$$' ./internal/storage/raftstore
+	SIMULATION_MINUTES=2 go test -count=1 -v -run '^Test(RevertedDisks|OneWrongLeader)$$' ./internal/storage/raftstore
 
 # CHAOS_SEED=N repeats a run. test/integration/chaos/chaos_test.go lists the other variables.
 chaos: ## inject faults into a busy cluster for CHAOS_MINUTES (10), and check what its clients saw; needs root

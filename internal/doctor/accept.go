@@ -14,7 +14,6 @@ var warningCodes = []string{
 	"certificate_expiry",
 	"clock_skew",
 	"config_changed",
-	"data_copy_saved",
 	"data_repaired",
 	"disk_space",
 	"emergency_token_enabled",
@@ -51,6 +50,9 @@ var warningCodes = []string{
 	"version_mismatch",
 }
 
+// formerWarning is now critical. A configuration that accepts it stays valid.
+const formerWarning = "data_copy_saved"
+
 // accept moves the warnings with these codes out of the findings.
 // A wrong code is a warning itself, instead of a configuration error that would stop the server after a rollback.
 func (r Report) accept(codes []string) {
@@ -69,7 +71,7 @@ func (r Report) accept(codes []string) {
 	}
 
 	for _, code := range slices.Compact(slices.Sorted(slices.Values(codes))) {
-		if !slices.Contains(warningCodes, code) {
+		if !slices.Contains(warningCodes, code) && code != formerWarning {
 			r.Check(Resources).add(Warning, "accepted_warning_invalid",
 				rerun+"  # after you have corrected accepted_warnings, or the Helm value server.acceptedWarnings",
 				"No warning has the accepted code %q. Critical and unknown findings cannot be accepted", code)

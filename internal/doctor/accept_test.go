@@ -33,6 +33,7 @@ func TestOnlyWarningsCanBeAccepted(t *testing.T) {
 		{"disk_space", "unknown disk_space", func(m *Member) { m.Local.Disks = []Reading{{Status: Unknown}} }},
 		{"storage_volatile", "critical storage_volatile, warning accepted_warning_invalid", func(m *Member) { m.Local.Volatile = true }},
 		{"seal_change_pending", "critical seal_unhealthy", func(m *Member) { m.Local.SealMigration, m.Local.Seals[0].Status = true, Critical }},
+		{"data_copy_saved", "critical data_copy_saved", func(m *Member) { m.Local.SavedData = &SavedData{States: []string{"a"}} }},
 		{"to_few_nodes", "warning accepted_warning_invalid", func(*Member) {}},
 		{"node_sealed", "unknown node_not_checked", func(m *Member) { m.Sealed = true }},
 	} {

@@ -5,11 +5,16 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/health"
 )
 
 const (
 	dataRunbook = "docs/operations/data-mismatch.md"
 	keepArchive = "# Keep the archive: it may have the only copy of a write. See " + dataRunbook + "\n"
+
+	adviseForked = "# Delete nothing. Start and upgrade all other voters with their data, so that the majority can decide: " + dataRunbook + "\n" +
+		rerun
 )
 
 // checkData reports the members whose data differs, or cannot be read. One that was not compared has no finding,
@@ -21,6 +26,9 @@ func (f Facts) checkData(c *Check) {
 
 	for _, m := range f.Members {
 		switch {
+		case m.Fault.HasKind(health.DataForked):
+			c.add(Critical, "data_mismatch", adviseForked,
+				"Node %s has another history than the active node, so it only forwards requests, and no backup is pruned", m.ID)
 		case m.Data.Diverged:
 			c.add(Critical, "data_mismatch", f.adviseDiverged(m),
 				"Node %s holds different data than the majority, so it only forwards requests, and no backup is pruned", m.ID)
@@ -38,8 +46,9 @@ func (f Facts) checkData(c *Check) {
 		case m.Data.Unreadable:
 			c.add(Unknown, "data_not_compared", cmd.logs(m), "Node %s could not read its data to compare it with the other nodes'", m.ID)
 		case m.savedData() != nil && !hasMismatch:
-			c.add(Warning, "data_copy_saved", keepArchive+cmd.download(m)+" &&\n"+cmd.deleteCopies(m),
-				"Node %s saved its data after a mismatch or a revert of volumes, and that copy may have writes that the cluster lacks",
+			c.add(Critical, "data_copy_saved", cmd.adviseSaved(m),
+				"Node %s saved its data after a mismatch or a revert of volumes. That copy may have writes and revocations "+
+					"that the cluster lacks, so no backup is pruned until you delete it",
 				m.ID)
 		}
 	}
@@ -86,6 +95,12 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 	return fix + rerun
 }
 
+// adviseSaved only downloads. Deleting the copies resumes the pruning of backups, so the owner must decide on that.
+func (c commands) adviseSaved(m Member) string {
+	return keepArchive + c.download(m) + "\n" +
+		"# Once you have checked that the cluster has the right data, delete the copy:\n# " + c.deleteCopies(m)
+}
+
 // adviseDiverged deletes nothing unless the download has succeeded, and the other voters have a quorum by themselves.
 func (f Facts) adviseDiverged(m Member) string {
 	if saved := m.savedData(); saved == nil || !saved.IsCurrent {
@@ -126,7 +141,9 @@ func (f Facts) describeComparison() string {
 	return "Their data was equal at the last comparison."
 }
 
-func (m Member) hasMismatch() bool { return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed }
+func (m Member) hasMismatch() bool {
+	return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed || m.Fault.HasKind(health.DataForked)
+}
 
 func (m Member) savedData() *SavedData {
 	if m.Local == nil {

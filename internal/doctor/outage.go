@@ -54,6 +54,8 @@ func (o Outage) Report(now time.Time) Report {
 			"This node is sealed, and only an unsealed node has the whole report")
 	case hasNoLeader && isVolumeDown:
 		nodes.add(Critical, "no_leader", rerun, "There is no active node, because too few nodes are running and can write")
+	case hasNoLeader && o.hasFault(health.DataForked):
+		nodes.add(Critical, "data_mismatch", adviseForked, "There is no active node, because the running nodes have different histories")
 	case hasNoLeader && o.hasFault(health.DiskFull):
 		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
 	case hasNoLeader:

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -185,11 +186,15 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 	if own, _ := m.Store.Digests(); c.polling.isDue(own, after) {
 		reports := fetchReports(ctx, m)
 		after = c.judge.update(after, servers, own, reports, m.Store.Applied())
+		after.Savers = findSavers(after.Savers, servers, reports)
 		c.polling.record(own[0], reports, len(servers)-1)
 	}
 
 	if !after.Equal(before) {
 		c.logVerdict(before, after)
+		c.verdictUnsaved = true
+	}
+	if !slices.Equal(after.Savers, before.Savers) {
 		c.verdictUnsaved = true
 	}
 
@@ -230,7 +235,8 @@ func (p *polling) isDue(own []raftstore.Digest, v raftstore.Verdict) bool {
 		return true
 	}
 
-	mayChange := !p.done || v.Disputed() // a change of members can settle a dispute without a new marker
+	// Without a new marker, a change of members can settle a dispute, and the owner can delete saved data.
+	mayChange := !p.done || v.Disputed() || len(v.Savers) > 0
 	return mayChange && !time.Now().Before(p.next)
 }
 

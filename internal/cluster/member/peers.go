@@ -54,12 +54,13 @@ type DataState struct {
 	Hashing  bool               `json:"hashing"` // it is computing another
 	Diverged bool               `json:"diverged"`
 	Empty    bool               `json:"empty"` // it has joined, but received no data yet
+	Saved    bool               `json:"saved"` // see raftstore.Store.HasSavedData
 }
 
 // DataState returns this node's DataState.
 func (m *Member) DataState() *DataState {
 	digests, hashing := m.Store.Digests()
-	return &DataState{Digests: digests, Hashing: hashing, Diverged: m.Diverged(), Empty: m.Store.Applied() == 0}
+	return &DataState{Digests: digests, Hashing: hashing, Diverged: m.Diverged(), Empty: m.Store.Applied() == 0, Saved: m.Store.HasSavedData()}
 }
 
 // Stats returns the fields that autopilot needs.

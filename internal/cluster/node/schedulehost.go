@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/strongroom/strongroom/internal/cluster/compare"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/verify"
@@ -17,7 +18,7 @@ func scheduleHost(current func() *member.Member, files member.Files, block *rest
 		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },
 		Raw:     func() storage.Store { return current().Store },
 		DataDir: func() string { return files.Path() },
-		KeepAll: func() bool { return current().Store.Verdict().Mismatch() },
+		KeepAll: func() bool { return compare.NeedsOldBackups(context.Background(), current()) },
 		ClusterID: func(ctx context.Context) (string, error) {
 			name, err := current().Name(ctx)
 			return name.ID, err

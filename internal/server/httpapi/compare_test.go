@@ -291,3 +291,47 @@ func TestDataIsEqualAfterAnImport(t *testing.T) {
 	}
 	wantEqualData(t, peers)
 }
+
+// The hashes agree after a node has taken the leader's data. Only its copy shows that writes may be lost.
+func TestSavedCopyKeepsBackups(t *testing.T) {
+	t.Parallel()
+	peers, shares, root := three(t)
+	leader, saver := standby(t, peers)
+	s := scheduled{leader, shares, root}
+	backups := t.TempDir()
+	countBackups := func() int {
+		files, _ := filepath.Glob(filepath.Join(backups, "*.snap")) // the pattern is valid
+		return len(files)
+	}
+	s.configure(`{"storage_type":"local","interval":"1h","retain":1,"path_prefix":"` + backups + `"}`)
+
+	saver.stop()
+	saved := filepath.Join(saver.config.Dir, "raft", "mismatch-7")
+	if err := os.Mkdir(saved, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	saver.start()
+
+	finding := leader.awaitNodesCheck(root, "data_copy_saved").Findings[0]
+	saver.followAdvice(t.TempDir(), finding.Fix, leader, root)
+	if _, err := os.Stat(saved); err != nil || finding.Severity != doctor.Critical {
+		t.Fatalf("the finding must be critical, and leave the decision to the owner: %+v, %v", finding, err)
+	}
+
+	poll.Until(t, "the leader knows of the copy", func() bool { return leader.node.Member().Store.Verdict().Savers != nil })
+	saver.stop()
+	for range 5 {
+		s.runNow()
+	}
+	if got := countBackups(); got < 5 {
+		t.Errorf("only %d of five backups are left", got)
+	}
+
+	saver.start()
+	_, deletion, _ := strings.Cut(finding.Fix, "delete the copy:\n# ")
+	saver.followAdvice(t.TempDir(), deletion, leader, root)
+	poll.Until(t, "pruning", func() bool {
+		s.runNow()
+		return countBackups() < 5
+	})
+}

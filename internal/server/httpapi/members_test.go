@@ -64,7 +64,7 @@ func TestRemovePeerKeepsTheQuorum(t *testing.T) {
 
 	for _, p := range peers {
 		if p != down {
-			leader.want(503, "("+down.config.NodeID+")", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+p.config.NodeID+`"}`)
+			leader.want(503, "("+down.config.NodeID+": it does not respond)", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+p.config.NodeID+`"}`)
 		}
 	}
 

@@ -238,7 +238,8 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 	return h.forkedTerm == term, nil
 }
 
-// Forked reports whether this node's data is from another history than its leader's. That leader then replaces it.
+// Forked reports whether this node's data is from another history than its leader's. That leader replaces it, unless most
+// voters may have the same.
 func (n *Node) Forked() bool {
 	h := n.transport.inbox.history
 	h.mu.Lock()

@@ -185,6 +185,7 @@ func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntries
 
 	report := in.state.Report()
 	report.NeedsState = true
+	report.Fork = in.history.current().encode()
 
 	rejection := &raft.AppendEntriesResponse{Term: resp.Term}
 	report.addTo(rejection)

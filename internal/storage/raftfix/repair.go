@@ -17,8 +17,12 @@ const (
 )
 
 // isRepairDue reports whether to send the state to a follower now.
-func (f follower) isRepairDue() bool {
-	return f.report.NeedsState && f.report.Full == "" && !time.Now().Before(f.repairAt)
+func (t *transport) isRepairDue(id raft.ServerID, term uint64) bool {
+	f := t.follower(id, term)
+	if !f.report.NeedsState || f.report.Full != "" || time.Now().Before(f.repairAt) {
+		return false
+	}
+	return !t.mustSpare(id, term)
 }
 
 // repair sends the state to a follower that has asked for it. Raft sends a snapshot only if the log lacks an entry.

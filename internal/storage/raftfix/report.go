@@ -17,7 +17,11 @@ type Report struct {
 	Full       string `json:"full,omitempty"`        // says which disk has no room
 
 	Unwritable *health.Fault `json:"unwritable,omitempty"`
+	Fork       []byte        `json:"fork,omitempty"` // its timeline, if that contradicts the leader's
 }
+
+// emptyReport shows that the follower compares timelines, and has found no fork. Never modify it.
+var emptyReport = []byte("{}")
 
 // follower is what this node knows about another, while it leads term.
 type follower struct {
@@ -26,30 +30,40 @@ type follower struct {
 	report  Report
 	heard   time.Time // when it last responded
 
+	hasCompared bool // it has checked this node's timeline against its own
+
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
 }
 
 func (r Report) addTo(resp *raft.AppendEntriesResponse) {
-	if r != (Report{}) {
+	resp.Addr = emptyReport
+	if r.NeedsState || r.Full != "" || r.Unwritable != nil {
 		resp.Addr, _ = json.Marshal(r) // cannot fail
 	}
 }
 
+func hasReport(resp *raft.AppendEntriesResponse) bool { return bytes.HasPrefix(resp.Addr, []byte("{")) }
+
 func reportIn(resp *raft.AppendEntriesResponse) Report {
-	if !bytes.HasPrefix(resp.Addr, []byte("{")) {
+	if !hasReport(resp) || len(resp.Addr) == len(emptyReport) {
 		return Report{}
 	}
 
 	var r Report
-	_ = json.Unmarshal(resp.Addr, &r) // a report is only advice
+	_ = json.Unmarshal(resp.Addr, &r) // members send valid JSON
 	return r
 }
 
 // recordResponse records how far a follower has come, and what it reports.
 func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
+	if resp.Term > req.Term { // it no longer follows this node, and has compared nothing
+		return
+	}
+
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
+		f.hasCompared = hasReport(resp)
 		f.heard = time.Now()
 
 		if resp.Success {

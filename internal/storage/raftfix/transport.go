@@ -14,6 +14,7 @@ var errDeposed = errors.New("raftfix: this node no longer leads the term of the 
 // transport is the network as Raft sees it. It checks what Raft sends, and its inbox checks what arrives.
 type transport struct {
 	raft.Transport
+	id      raft.ServerID
 	inbox   *inbox
 	logger  hclog.Logger
 	unfit   func() error
@@ -27,6 +28,7 @@ type transport struct {
 func newTransport(c Config, in *inbox) *transport {
 	return &transport{
 		Transport: c.Transport,
+		id:        c.Raft.LocalID,
 		inbox:     in,
 		logger:    c.Raft.Logger,
 		unfit:     c.Unfit,
@@ -102,11 +104,11 @@ func (t *transport) AppendEntries(
 	}
 
 	// Repair before sending if that is due, or else right after a rejection: Raft may wait ten seconds before it tries again.
-	if !t.follower(id, req.Term).isRepairDue() {
+	if !t.isRepairDue(id, req.Term) {
 		if err := t.sendEntries(id, addr, req, resp); err != nil {
 			return err
 		}
-		if resp.Success || !t.follower(id, req.Term).isRepairDue() {
+		if resp.Success || !t.isRepairDue(id, req.Term) {
 			return nil
 		}
 	}
@@ -172,6 +174,9 @@ func (t *transport) InstallSnapshot(
 	}
 
 	req.Peers = own.encode()
+	if err := t.checkReplaceable(id, addr, req); err != nil {
+		return err
+	}
 	return t.Transport.InstallSnapshot(id, addr, req, resp, data)
 }
 

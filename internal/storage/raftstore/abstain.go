@@ -14,10 +14,10 @@ import (
 const abstainTimeouts = 8
 
 var errAbstaining = errors.New("raftstore: this node lets the others elect a leader, " +
-	"because it cannot commit, and its data is suspect or damaged")
+	"because it cannot commit, and its data is suspect, damaged or a minority's")
 
-// abstention makes a leader with suspect or damaged data give way if it cannot commit. It sends no snapshot, so the followers that it
-// needs may never catch up. It cannot hand over to them either, and its heartbeats would prevent an election.
+// abstention makes a leader with suspect, damaged or outvoted data give way if it cannot commit. It sends no snapshot, so the followers
+// that it needs may never catch up. It cannot hand over to them either, and its heartbeats would prevent an election.
 type abstention struct{ active atomic.Bool }
 
 // check returns errAbstaining while this node must neither lead nor stand for election.
@@ -42,6 +42,8 @@ func (a *abstention) watch(ctx context.Context, s *Store) {
 		stillLeads := s.raft.State() == raft.Leader && s.raft.CurrentTerm() == term
 		isStuck := stillLeads && s.raft.CommitIndex() < lastIndex
 		sendsNoSnapshot := s.Verdict().SuspectSince != 0 || s.Damage() != nil
-		a.active.Store(isStuck && sendsNoSnapshot)
+		isHopeless := isStuck && sendsNoSnapshot
+		isOutvoted := s.raft.State() == raft.Leader && s.raft.Outvoted()
+		a.active.Store(isHopeless || isOutvoted)
 	}
 }

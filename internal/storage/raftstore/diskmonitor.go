@@ -181,6 +181,10 @@ func (d *diskMonitor) watch(ctx context.Context) {
 		}
 		wasFull = isFull
 
+		if d.home.hasAnySaved.Load() {
+			_, _ = d.home.listSaved() // notices that the owner has deleted them; after an error, they still count
+		}
+
 		if d.prober.failure.Load() != nil {
 			d.prober.start(time.Now())
 		} else if failure := d.logFailure(); failure != nil { // for checkElectable

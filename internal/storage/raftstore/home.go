@@ -66,6 +66,8 @@ type home struct {
 
 	lastSaved   stateVersion // guarded by saving
 	lastSavedAs uint64       // the index in the name of that copy
+	listing     sync.Mutex   // held by listSaved
+	hasAnySaved atomic.Bool
 
 	repaired    atomic.Pointer[Repair]
 	purgeFailed atomic.Bool // see repairLog
@@ -99,6 +101,9 @@ func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error)
 		return nil, fmt.Errorf("raftstore: the storage directory %s is in use by another process: %w", dir, err)
 	}
 	if err := h.loadVerdict(); err != nil {
+		return nil, errors.Join(err, h.lock.Close())
+	}
+	if _, err := h.listSaved(); err != nil {
 		return nil, errors.Join(err, h.lock.Close())
 	}
 	if err := h.load(); err != nil {

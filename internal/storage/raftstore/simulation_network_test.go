@@ -199,6 +199,12 @@ func isHeartbeat(command any) bool {
 
 // request sends a copy of req, because Raft reuses it. body may be nil.
 func request[Request, Response any](t *simTransport, id raft.ServerID, req Request, resp *Response, body func() io.Reader) error {
+	nodes := t.process.sim.nodes
+	hasEarlierRelease := nodes[id].isEarlierRelease.Load() || nodes[t.process.id].isEarlierRelease.Load()
+	if hasEarlierRelease {
+		dropExtensions(&req)
+	}
+
 	response := t.call(id, func(to *simProcess) raft.RPCResponse {
 		own := req
 		if body == nil {
@@ -211,6 +217,9 @@ func request[Request, Response any](t *simTransport, id raft.ServerID, req Reque
 	}
 
 	*resp = *response.Response.(*Response)
+	if hasEarlierRelease {
+		dropExtensions(resp)
+	}
 	return nil
 }
 

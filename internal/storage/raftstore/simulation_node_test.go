@@ -29,6 +29,8 @@ type simNode struct {
 	frozen   atomic.Bool                // writes to the log wait
 	running  atomic.Pointer[simProcess] // nil after a crash
 
+	isEarlierRelease atomic.Bool // its messages have no timelines and reports
+
 	beforeRename func() // optional; set it while the node is stopped
 }
 

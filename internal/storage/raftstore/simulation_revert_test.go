@@ -14,12 +14,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/cluster/reads"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // TestRevertedDisks reverts all disks to random moments, even of histories that were abandoned before. Two nodes start and take
-// writes. The third must never serve older data, undo those writes, or lose its own. It takes the variables of TestSimulation.
+// writes. The third must never serve older data, undo those writes, or lose its own. If the two have different histories, the third
+// must end their wait. It takes the variables of TestSimulation.
 func TestRevertedDisks(t *testing.T) {
 	seed, more := simulationPlan(t)
 
@@ -40,14 +42,7 @@ func TestRevertedDisks(t *testing.T) {
 func runReverts(t *testing.T, seed uint64) (forks int) {
 	s := newSimulation(seed, 3)
 	defer s.stop()
-	defer func() {
-		if t.Failed() {
-			s.history.fail("see above")
-		}
-		if err := s.history.report(seed); err != nil {
-			t.Error(err)
-		}
-	}()
+	defer s.report(t, seed)
 
 	if err := s.found(); err != nil {
 		t.Fatal(err)
@@ -79,6 +74,13 @@ func runReverts(t *testing.T, seed uint64) (forks int) {
 				n.mustStart(t)
 			}
 		}
+		if agree := s.awaitAgreement(t); !agree {
+			reconnect()
+			s.history.forget()
+			time.Sleep(time.Minute)
+			noError(t, s.converge())
+			continue
+		}
 		for range 1 + s.below(4) {
 			s.advance(t)
 		}
@@ -88,6 +90,31 @@ func runReverts(t *testing.T, seed uint64) (forks int) {
 		}
 	}
 	return forks
+}
+
+// report saves the trace of a run that has failed.
+func (s *simulation) report(t *testing.T, seed uint64) {
+	if t.Failed() {
+		s.history.fail("see above")
+	}
+	if err := s.history.report(seed); err != nil {
+		t.Error(err)
+	}
+}
+
+// awaitAgreement reports whether the connected nodes accept a write. They do not if one has reported another history.
+func (s *simulation) awaitAgreement(t *testing.T) bool {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	_, err := s.writeToLeader(ctx)
+	isForked := func(id raft.ServerID) bool {
+		return s.nodes[id].running.Load().store.Fault().HasKind(health.DataForked)
+	}
+	if err != nil && !slices.ContainsFunc(s.ids, isForked) {
+		t.Fatal(err)
+	}
+	return err == nil
 }
 
 // cloneDisk is a volume snapshot: it has only what was synced.

@@ -33,9 +33,12 @@ type Verdict struct {
 	// SuspectSince is 0, unless this node's data differs and has no majority. The Store then sends no Raft snapshot.
 	// Such data may have the only copy of a write, so the Store saves it under this index.
 	SuspectSince uint64 `json:"suspect_since,omitempty"`
+
+	// Savers lists the other members that last reported HasSavedData, in ascending order. Equal ignores it.
+	Savers []string `json:"savers,omitempty"`
 }
 
-// Equal reports whether v and other say the same.
+// Equal reports whether v and other say the same about the members' current data.
 func (v Verdict) Equal(other Verdict) bool {
 	return v.Diverged == other.Diverged && v.SuspectSince == other.SuspectSince && slices.Equal(v.Differs, other.Differs)
 }
@@ -47,8 +50,17 @@ func (v Verdict) Disputed() bool { return v.SuspectSince != 0 && !v.Diverged }
 func (v Verdict) Mismatch() bool { return v.Diverged || v.Disputed() || len(v.Differs) > 0 }
 
 // SavedStates returns the names of the subdirectories with a saved state, oldest first. They outlast the Verdict.
-func (s *Store) SavedStates() ([]string, error) {
-	names, err := s.home.fs.List(s.home.dir)
+func (s *Store) SavedStates() ([]string, error) { return s.home.listSaved() }
+
+// HasSavedData reports whether this node has a saved state, or is about to save one. It does not touch the disk.
+func (s *Store) HasSavedData() bool { return s.raft.Forked() || s.home.hasAnySaved.Load() }
+
+// listSaved also updates hasAnySaved.
+func (h *home) listSaved() ([]string, error) {
+	h.listing.Lock()
+	defer h.listing.Unlock()
+
+	names, err := h.fs.List(h.dir)
 	if err != nil {
 		return nil, fmt.Errorf("raftstore: list the saved states: %w", err)
 	}
@@ -56,6 +68,7 @@ func (s *Store) SavedStates() ([]string, error) {
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, savedPrefix) })
 	// The names end in an index without leading zeros, so a shorter one is older.
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
+	h.hasAnySaved.Store(len(names) > 0)
 	return names, nil
 }
 
@@ -207,7 +220,8 @@ func (h *home) saveAs(index uint64, complete func(dir string) error) error {
 	}
 
 	h.lastSaved, h.lastSavedAs = version, index
-	return nil
+	_, err = h.listSaved()
+	return err
 }
 
 // checkpoint creates a storage directory with the current state and no log, from which peers.json can start a node.

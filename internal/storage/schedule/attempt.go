@@ -58,7 +58,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 
 	size, err = a.uploadMakingRoom(ctx, announce)
 	if isFull(err) && a.keepsAll() {
-		return size, fmt.Errorf("%w. No snapshot is deleted while the nodes hold different data: "+
+		return size, fmt.Errorf("%w. No snapshot is deleted while the nodes hold different data, or a saved copy of it: "+
 			"add space, and run 'vault operator doctor'", err)
 	}
 	if isFull(err) {
@@ -282,7 +282,8 @@ const maxDeletes = 50
 // nothing: an old snapshot may be the last correct one.
 func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 	if a.keepsAll() {
-		a.Logger.Warn("keeping all old snapshots, because the nodes hold different data; run 'vault operator doctor'", "name", a.name)
+		a.Logger.Warn("keeping all old snapshots, because the nodes hold different data, or a saved copy of it; run 'vault operator doctor'",
+			"name", a.name)
 		return nil
 	}
 

@@ -26,7 +26,7 @@ type Host struct {
 	Raw       func() storage.Store
 	DataDir   func() string
 	ClusterID func(context.Context) (string, error)
-	// KeepAll reports whether no snapshot may be deleted, because the members hold different data. It may be nil.
+	// KeepAll reports whether no snapshot may be deleted, because the members hold or have saved different data. It may be nil.
 	KeepAll func() bool
 	// Verify decrypts a whole snapshot with the cluster's current keys. nil: nothing is rehearsed.
 	Verify func(context.Context, io.ReadSeeker) error

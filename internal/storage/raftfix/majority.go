@@ -1,0 +1,86 @@
+package raftfix
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// An election does not show that most voters have the winner's history: earlier releases vote without comparing timelines, and
+// between two histories a clock decides. So a leader counts the histories before it replaces one (ADR 46).
+
+var errUndecided = errors.New("raftfix: a node has another history, which may be the majority's, so it keeps its data " +
+	"until more voters run this release; see docs/operations/data-mismatch.md")
+
+// census is what a leader knows about its voters' histories.
+type census struct {
+	voters  int
+	rivals  int // the most that share another history
+	unknown int // they have not responded in this term, or their release does not say
+}
+
+func (c census) isOutvoted() bool    { return 2*c.rivals > c.voters }
+func (c census) mayBeOutvoted() bool { return 2*(c.rivals+c.unknown) > c.voters }
+
+func (t *transport) takeCensus(term uint64) (c census) {
+	var forks []timeline
+	for _, id := range votersOf(t.inbox.raft) {
+		c.voters++
+		f := t.follower(id, term)
+		if fork, isRival := f.rivalHistory(); isRival {
+			forks = append(forks, fork)
+		} else if id != t.id && !f.hasCompared {
+			c.unknown++
+		}
+	}
+
+	for _, fork := range forks {
+		sharing := slices.DeleteFunc(slices.Clone(forks), fork.forksFrom)
+		c.rivals = max(c.rivals, len(sharing))
+	}
+	return c
+}
+
+// rivalHistory returns the follower's timeline, if it contradicts the leader's. With a quorum recovery, the owner has overruled it.
+func (f follower) rivalHistory() (fork timeline, isRival bool) {
+	if f.report.Fork == nil {
+		return timeline{}, false
+	}
+
+	fork = decodeTimeline(f.report.Fork)
+	return fork, !predatesRecovery(fork.newest().term, f.term)
+}
+
+// mustSpare reports whether a follower has another history, which may be the majority's.
+func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
+	_, isRival := t.follower(id, term).rivalHistory()
+	return isRival && t.takeCensus(term).mayBeOutvoted()
+}
+
+// checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
+// and the follower may have changed since its last report. So the follower first compares the timelines.
+func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, snapshot *raft.InstallSnapshotRequest) error {
+	if !t.takeCensus(snapshot.Term).mayBeOutvoted() {
+		return nil
+	}
+
+	req := &raft.AppendEntriesRequest{
+		RPCHeader:    snapshot.RPCHeader,
+		Term:         snapshot.Term,
+		PrevLogEntry: snapshot.LastLogIndex,
+		PrevLogTerm:  snapshot.LastLogTerm,
+	}
+	*leaderField(req) = snapshot.Peers
+	if err := t.sendEntries(id, addr, req, new(raft.AppendEntriesResponse)); err != nil {
+		return err
+	}
+
+	if t.mustSpare(id, snapshot.Term) {
+		return errUndecided
+	}
+	return nil
+}
+
+// Outvoted reports whether most voters share another history than this leader's. It must then let them elect one of their own.
+func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).isOutvoted() }

@@ -1,0 +1,156 @@
+package raftstore_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/internal/health"
+)
+
+// dropExtensions removes what b1d21557 neither sends nor reads.
+func dropExtensions(message any) {
+	switch m := message.(type) {
+	case *raft.AppendEntriesRequest:
+		//lint:ignore SA1019 it carries the timeline
+		m.Leader = nil
+	case *raft.RequestVoteRequest:
+		//lint:ignore SA1019 it carries the timeline
+		m.Candidate = nil
+	case *raft.InstallSnapshotRequest:
+		m.Peers = nil
+	case *raft.AppendEntriesResponse:
+		m.Addr = nil
+	case *raft.RequestPreVoteResponse:
+		m.Addr = nil
+	}
+}
+
+// TestOneWrongLeader lets a node diverge on an earlier release. The cluster is then upgraded in a random order, while that node
+// leads whenever it can. The other two must keep their data. It takes the variables of TestSimulation.
+func TestOneWrongLeader(t *testing.T) {
+	seed, more := simulationPlan(t)
+
+	runs, diverged := 0, 0
+	defer func() { t.Logf("%d runs from seed %d, of which %d diverged", runs, seed, diverged) }()
+
+	inBubble(t, func(t *testing.T) {
+		for ; more(runs) && !t.Failed(); runs++ {
+			if hasDiverged := runWrongLeader(t, seed+uint64(runs)); hasDiverged {
+				diverged++
+			}
+		}
+	})
+
+	if diverged == 0 && runs > 10 {
+		t.Error("no run has diverged")
+	}
+}
+
+func runWrongLeader(t *testing.T, seed uint64) (diverged bool) {
+	s := newSimulation(seed, 3)
+	s.trailingLogs = 10_000
+	defer s.stop()
+	defer s.report(t, seed)
+
+	odd := s.divergeOnEarlierRelease(t)
+	if odd == nil {
+		return false
+	}
+	good := slices.DeleteFunc(slices.Clone(s.ids[:3]), func(id raft.ServerID) bool { return id == odd.id })
+
+	s.trailingLogs = oneOf[uint64](s.random, 1, 10_000)
+	order := oneOf(s.random, []raft.ServerID{odd.id, good[0], good[1]}, []raft.ServerID{good[0], odd.id, good[1]})
+	for i, id := range order {
+		n := s.nodes[id]
+		n.stop()
+		time.Sleep(time.Second + s.upTo(20*time.Second)) // a simulated pipeline would outlast a quicker restart
+		if isOddUpgraded := slices.Contains(order[:i], odd.id); isOddUpgraded && i < 2 {
+			s.leadAndCompact(t, odd) // n may need a snapshot
+		}
+
+		n.isEarlierRelease.Store(false)
+		n.mustStart(t)
+		time.Sleep(s.upTo(20 * time.Second))
+		if i == 1 {
+			s.leadAndCompact(t, odd)
+		}
+	}
+
+	time.Sleep(time.Minute)
+	for _, id := range s.ids[:3] {
+		p := s.nodes[id].running.Load()
+		if _, found := mustContents(t, p.store)["of the majority"]; !found {
+			t.Fatalf("%s lacks a write that two of three nodes had", id)
+		}
+		if p.store.HasSavedData() != (id == odd.id) {
+			t.Errorf("%s has saved %v, and %s had diverged", id, p.savedStates(), odd.id)
+		}
+	}
+	noError(t, s.converge())
+	return true
+}
+
+// divergeOnEarlierRelease returns a node that follows the others, but lacks one of their writes. It returns nil if their terms
+// happen to differ, so that Raft would notice.
+func (s *simulation) divergeOnEarlierRelease(t *testing.T) *simNode {
+	for _, n := range s.nodes {
+		n.isEarlierRelease.Store(true)
+	}
+	noError(t, s.found())
+
+	first := s.awaitLeader(t)
+	odd := s.forkFollower(t, first)
+	leader := s.leader()
+	if leader.store.Term() != first.store.Term() {
+		return nil
+	}
+
+	noError(t, s.put(leader, "of the majority"))
+	for range 10 {
+		s.awaitLeader(t) // until the logs seem to match
+	}
+	noError(t, leader.guard.TransferLeadership(t.Context(), "")) // its successor sends only the entries after odd's last
+	s.awaitLeader(t)
+	odd.mustStart(t)
+	time.Sleep(15 * time.Second)
+
+	for range s.below(3) {
+		_ = s.awaitLeader(t).guard.TransferLeadership(t.Context(), "") // a failure only changes the run
+	}
+	s.awaitLeader(t)
+	return odd
+}
+
+// leadAndCompact tries to make n the leader. A failure only changes the run.
+func (s *simulation) leadAndCompact(t *testing.T, n *simNode) {
+	_ = s.awaitLeader(t).guard.TransferLeadership(t.Context(), string(n.id))
+	for range 3 {
+		s.awaitLeader(t) // writes
+	}
+	_ = n.running.Load().store.Snapshot(t.Context())
+}
+
+// The third node has the history of one of the two, and only it can say which.
+func TestOneAgainstOneWaitsForTheThird(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		forked := s.forkFollower(t, leader)
+		third := s.nodes[s.leader().id]
+		third.stop()
+		forked.mustStart(t)
+		time.Sleep(time.Minute)
+
+		p := forked.running.Load()
+		if fault := p.store.Fault(); !fault.HasKind(health.DataForked) || len(p.savedStates()) > 0 {
+			t.Errorf("%s has the fault %v, and has saved %v", p.id, fault, p.savedStates())
+		}
+		if !s.leader().store.LeadsWithoutQuorum() {
+			t.Error("the leader lets requests wait")
+		}
+
+		third.mustStart(t)
+		time.Sleep(time.Minute)
+	})
+}
