@@ -326,7 +326,7 @@ httpGet:
 {{- end }}
 {{- end -}}
 
-{{/* Ready is unsealed, with a leader or without. A request costs a fiftieth of "vault status", which remains where a request may not reach the server. */}}
+{{/* Ready is unsealed, and able to write or to forward. A request costs a fiftieth of "vault status", which remains where a request may not reach the server. */}}
 {{- define "vault.readiness" -}}
 {{- $probe := .Values.server.readinessProbe -}}
 {{- $command := list -}}
