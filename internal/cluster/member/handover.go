@@ -38,7 +38,8 @@ func CanLead(st PeerState) bool { return !st.Leaving }
 
 // Candidate is a voter that could take over.
 type Candidate struct {
-	PeerState
+	NodeID    string
+	LastIndex uint64
 	Fitness
 }
 
@@ -61,11 +62,11 @@ func (m *Member) StepDown(ctx context.Context) error {
 
 	best := candidates[0]
 	if m.Store.Fault() == nil {
-		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fitness.Fault != "" })
+		candidates = slices.DeleteFunc(candidates, func(c Candidate) bool { return c.Fault != "" })
 	}
 	if len(candidates) == 0 {
 		return engine.Errorf(engine.Unavailable, "no healthy node can take over, so nothing was changed; node %s reports: %s",
-			best.NodeID, best.Fitness.Fault)
+			best.NodeID, best.Fault)
 	}
 	return m.HandOverTo(ctx, nodeIDs(candidates))
 }
@@ -169,7 +170,7 @@ collect:
 			}
 
 			candidates = append(candidates, r.Candidate)
-			if graceOver == nil && r.Fitness.Fault == "" {
+			if graceOver == nil && r.Fault == "" {
 				graceOver = time.After(grace)
 			}
 		case <-graceOver:
@@ -204,9 +205,9 @@ func (m *Member) fetchCandidate(ctx context.Context, s raftstore.Server, fit fun
 	case !isCaughtUp(st, m.Store.Raft().LastIndex()):
 		return Candidate{}, ErrBehind
 	case st.Fault.IsStorage():
-		return Candidate{st, Fitness{Fault: st.Fault.Message}}, nil
+		return Candidate{st.NodeID, st.LastIndex, Fitness{Fault: st.Fault.Message}}, nil
 	case st.Sealed:
-		return Candidate{PeerState: st}, nil
+		return Candidate{st.NodeID, st.LastIndex, Fitness{}}, nil
 	}
-	return Candidate{st, m.fetchFitness(ctx, s.Address)}, nil
+	return Candidate{st.NodeID, st.LastIndex, m.fetchFitness(ctx, s.Address)}, nil
 }
