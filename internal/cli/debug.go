@@ -177,8 +177,7 @@ func (d *debugRun) poll(ctx context.Context, target, file string, paths ...strin
 	for _, path := range paths {
 		var query map[string][]string
 		if path == "sys/health" { // whatever the state is, it is what is asked for
-			query = map[string][]string{"standbyok": {"true"}, "perfstandbyok": {"true"}, "sealedcode": {"200"}, "uninitcode": {"200"},
-				"unavailablecode": {"200"}}
+			query = map[string][]string{"standbyok": {"true"}, "perfstandbyok": {"true"}, "sealedcode": {"200"}, "uninitcode": {"200"}}
 		}
 		resp, err := d.client.Logical().ReadRawWithDataWithContext(ctx, path, query)
 		var text []byte

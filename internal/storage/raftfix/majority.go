@@ -43,9 +43,10 @@ func (t *transport) takeCensus(term uint64) (c census) {
 }
 
 // rivalHistory returns the follower's timeline, if it contradicts the leader's. With a quorum recovery, the owner has overruled it.
+// That of c61b628d is empty, so it matches any other rival's.
 func (f follower) rivalHistory() (fork timeline, isRival bool) {
 	if f.report.Fork == nil {
-		return timeline{}, false
+		return timeline{}, f.isForked
 	}
 
 	fork = decodeTimeline(f.report.Fork)

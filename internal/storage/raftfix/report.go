@@ -17,7 +17,7 @@ type Report struct {
 	Full       string `json:"full,omitempty"`        // says which disk has no room
 
 	Unwritable *health.Fault `json:"unwritable,omitempty"`
-	Fork       []byte        `json:"fork,omitempty"` // its timeline, if that contradicts the leader's
+	Fork       []byte        `json:"fork,omitempty"` // its timeline, if that contradicts the leader's; c61b628d omits it
 }
 
 // emptyReport shows that the follower compares timelines, and has found no fork. Never modify it.
@@ -31,6 +31,7 @@ type follower struct {
 	heard   time.Time // when it last responded
 
 	hasCompared bool // it has checked this node's timeline against its own
+	isForked    bool // and has found a contradiction
 
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
@@ -64,6 +65,7 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
 		f.hasCompared = hasReport(resp)
+		f.isForked = f.report.NeedsState && !resp.Success && resp.LastLog == 0 // see inbox.rejectFork
 		f.heard = time.Now()
 
 		if resp.Success {

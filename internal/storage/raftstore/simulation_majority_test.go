@@ -72,6 +72,7 @@ func runWrongLeader(t *testing.T, seed uint64) (diverged bool) {
 		}
 
 		n.isEarlierRelease.Store(false)
+		n.omitsFork.Store(n != odd && s.oneIn(3))
 		n.mustStart(t)
 		time.Sleep(s.upTo(20 * time.Second))
 		if i == 1 {

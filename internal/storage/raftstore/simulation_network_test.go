@@ -220,6 +220,9 @@ func request[Request, Response any](t *simTransport, id raft.ServerID, req Reque
 	if hasEarlierRelease {
 		dropExtensions(resp)
 	}
+	if appended, ok := any(resp).(*raft.AppendEntriesResponse); ok && nodes[id].omitsFork.Load() {
+		appended.Addr = bytes.Replace(appended.Addr, []byte(`"fork"`), []byte(`"ignored"`), 1)
+	}
 	return nil
 }
 

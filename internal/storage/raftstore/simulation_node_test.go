@@ -30,6 +30,7 @@ type simNode struct {
 	running  atomic.Pointer[simProcess] // nil after a crash
 
 	isEarlierRelease atomic.Bool // its messages have no timelines and reports
+	omitsFork        atomic.Bool // like c61b628d, it reports a fork without its timeline
 
 	beforeRename func() // optional; set it while the node is stopped
 }
