@@ -13,7 +13,7 @@ const (
 	dataRunbook = "docs/operations/data-mismatch.md"
 	keepArchive = "# Keep the archive: it may have the only copy of a write. See " + dataRunbook + "\n"
 
-	adviseForked = "# Delete nothing. Start and upgrade all other voters with their data, so that the majority can decide: " + dataRunbook + "\n" +
+	adviseForked = "# Delete nothing. Run all other voters with their data and this release, so that the majority can decide: " + dataRunbook + "\n" +
 		rerun
 )
 
@@ -28,7 +28,7 @@ func (f Facts) checkData(c *Check) {
 		switch {
 		case m.Fault.HasKind(health.DataForked):
 			c.add(Critical, "data_mismatch", adviseForked,
-				"Node %s has another history than the active node, so it only forwards requests, and no backup is pruned", m.ID)
+				"Node %s has a different history than the active node, so it only forwards requests, and no backup is pruned", m.ID)
 		case m.Data.Diverged:
 			c.add(Critical, "data_mismatch", f.adviseDiverged(m),
 				"Node %s holds different data than the majority, so it only forwards requests, and no backup is pruned", m.ID)

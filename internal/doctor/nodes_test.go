@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/health"
 )
@@ -89,6 +90,22 @@ func TestFullAuditDiskIsOneFinding(t *testing.T) {
 
 		if r := Evaluate(f); codes(r) != c.want || r.Check(Audit).Status != Critical {
 			t.Errorf("%+v: got %q, and the audit check is %s", c, codes(r), r.Check(Audit).Status)
+		}
+	}
+}
+
+func TestOutageNamesThePodAndItsVolume(t *testing.T) {
+	for kind, deletesPod := range map[health.Kind]bool{health.DiskReadOnly: true, health.DiskStalled: false} {
+		outage := health.Outage{
+			Reason:    health.NoActiveNode,
+			Faults:    []health.Fault{{Kind: kind, NodeID: "a", Unwritable: true}},
+			Namespace: "ns",
+			Addresses: map[string]string{"a": "vault-1.vault-internal:8201"},
+		}
+
+		fix := Outage{Outage: outage}.Report(time.Now()).Check(Nodes).Findings[1].Fix
+		if !strings.Contains(fix, "pvc -n ns data-vault-1") || strings.Contains(fix, "\nkubectl delete pod -n ns vault-1") != deletesPod {
+			t.Errorf("%s:\n%s", kind, fix)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (k Kind) Problem() string {
 	case DataDamaged:
 		return "a data file is damaged"
 	case DataForked:
-		return "the data is from another history than the leader's"
+		return "the data is from a different history than the leader's"
 	case DataDiverged:
 		return "the data differs from the majority's"
 	case LeaderRefused:

@@ -44,8 +44,9 @@ type PeerState struct {
 	Trust  uint64 `json:"trust"`  // cluster.Trust.Version
 
 	// Earlier releases omit these.
-	Data  *DataState    `json:"data,omitempty"`
-	Fault *health.Fault `json:"fault,omitempty"`
+	Data               *DataState    `json:"data,omitempty"`
+	Fault              *health.Fault `json:"fault,omitempty"`
+	LeadsWithoutQuorum bool          `json:"leads_without_quorum,omitempty"`
 }
 
 // DataState is what a node reports so that the members can compare their data.

@@ -115,6 +115,7 @@ func (m *Membership) state(self *member.Member) member.PeerState {
 		NamespaceLog: true,
 		Fault:        m.Roster.node.Fault(),
 	}
+	out.LeadsWithoutQuorum = self.LeadsWithoutQuorum()
 	out.Data = self.DataState()
 	if out.Data.Diverged {
 		out.Leaving = true // earlier releases understand this too

@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
@@ -30,7 +31,7 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 	if m == nil {
 		return
 	}
-	flag("raft.data_mismatch", m.Store.Verdict().Mismatch())
+	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || st.Fault.HasKind(health.DataForked))
 	s := m.Store.Stats()
 	emit("raft_storage.stats.applied_index", float64(s.AppliedIndex))
 	emit("raft_storage.stats.commit_index", float64(s.CommitIndex))

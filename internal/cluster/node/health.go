@@ -28,7 +28,7 @@ func (n *Node) Health() Health {
 
 	leaderID, _, hasLeader := m.Store.Leader()
 	h.Active = n.isActive(m)
-	h.Forwards = hasLeader && leaderID != n.config.NodeID
+	h.Forwards = hasLeader && leaderID != n.config.NodeID && !n.polledState(leaderID).LeadsWithoutQuorum
 	h.Unavailable = !m.Store.CanWrite() && !h.Forwards
 	return h
 }
@@ -112,21 +112,26 @@ func (n *Node) knownFault(m *member.Member, id string) *health.Fault {
 	if id == n.config.NodeID {
 		return n.Fault()
 	}
-
-	var polled *health.Fault
-	if states := n.peerStates.Load(); states != nil {
-		polled = (*states)[id].Fault
-	}
-	return cmp.Or(m.Store.FollowerFault(id), polled)
+	return cmp.Or(m.Store.FollowerFault(id), n.polledState(id).Fault)
 }
 
-// watchHealth publishes the node's condition, and asks the other members for their faults while no node is active.
+// polledState returns zeros unless watchHealth has just asked that member.
+func (n *Node) polledState(id string) member.PeerState {
+	if states := n.peerStates.Load(); states != nil {
+		return (*states)[id]
+	}
+	return member.PeerState{}
+}
+
+// watchHealth publishes the node's condition, and asks the other members for their faults while this one cannot serve.
 // It neither reads nor logs, so it continues if the node's loop waits for a disk.
 func (n *Node) watchHealth(ctx context.Context) {
 	for timing.Sleep(ctx, clocktick.Until(faultCheckInterval)) {
 		n.notifyWatchers()
 
-		if h := n.Health(); h.Active || h.Forwards {
+		h := n.Health()
+		isWorkingStandby := h.Forwards && n.Member().Store.CanWrite()
+		if h.Active || isWorkingStandby {
 			n.peerStates.Store(nil)
 		} else {
 			n.peerStates.Store(new(n.Member().FetchPeerStates(ctx)))

@@ -101,7 +101,7 @@ type Node struct {
 	reader      atomic.Pointer[active.Session] // serves reads on an unsealed standby
 	readerState atomic.Uint64                  // Store.Replaced before the reader's keyring was loaded
 
-	peerStates atomic.Pointer[map[string]member.PeerState] // nil while a node is active: see watchHealth
+	peerStates atomic.Pointer[map[string]member.PeerState] // nil in normal operation: see watchHealth
 
 	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
 	stopping          atomic.Bool // it must not be given leadership if another node can lead

@@ -171,7 +171,7 @@ func (h *Handler) respondNoActiveNode(x *exchange) {
 	}
 	advice := "check that a majority of the nodes are running and at least one is unsealed, then try again"
 	if h.node.LacksQuorum() {
-		advice = "too few nodes can write, so run \"vault operator doctor\""
+		advice = "the cluster cannot commit writes, so run \"vault operator doctor\""
 	}
 
 	outage := h.node.Outage(health.NoActiveNode)

@@ -34,7 +34,7 @@ const (
 // serve returns storage.ErrNotLeader only if nothing was read or written.
 func (h *Handler) streamed(x *exchange, serve func(*exchange, node.Session) error) {
 	x.extendDeadlines()
-	h.atLeader(x, serve, h.streamToLeader)
+	h.atLeader(x, func(x *exchange, s node.Session) error { return h.serveUntilStalled(x, s, serve) }, h.streamToLeader)
 }
 
 // extendDeadlines lets a transfer take any time, as long as it does not stall.

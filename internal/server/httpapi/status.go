@@ -81,10 +81,8 @@ func findHealthState(st node.State, removed, locked bool, q url.Values) healthSt
 		return healthState{"removedcode", 530}
 	case !st.Initialized:
 		return healthState{"uninitcode", http.StatusNotImplemented}
-	case st.Sealed, locked: // a probe that lets a sealed node wait for its keys also lets this one wait
+	case st.Sealed, locked, st.Unavailable: // a restart cures none of them, so a probe that spares a sealed node spares all
 		return healthState{"sealedcode", http.StatusServiceUnavailable}
-	case st.Unavailable: // readiness probes override haunhealthycode, to last through an election
-		return healthState{"unavailablecode", http.StatusServiceUnavailable}
 	case !st.Active && !st.Forwards:
 		return healthState{"haunhealthycode", 474}
 	case !st.Active && !isSet("standbyok") && !isSet("perfstandbyok"):

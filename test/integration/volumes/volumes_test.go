@@ -5,6 +5,7 @@ package volumes
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -129,8 +130,8 @@ func TestMajorityCannotWrite(t *testing.T) {
 					}
 				}
 
-				if hasLostLeader := c.first == 0; hasLostLeader {
-					s.wantUnavailable(broken[0])
+				for _, n := range broken {
+					s.wantUnavailable(n)
 				}
 				s.cure(kind, broken...)
 			})
@@ -139,6 +140,8 @@ func TestMajorityCannotWrite(t *testing.T) {
 }
 
 func (s *site) wantUnavailable(n *cluster.Node) {
+	s.await(n, "GET", readiness, "", 503, "")
+	s.want(n, "GET", "sys/health?sealedcode=204", "", 204, "") // a liveness probe
 	if got := s.call(n, "GET", readiness, ""); got.status != 503 || !got.closes {
 		s.t.Errorf("%s is ready, or keeps the connection: %+v", n.Name, got)
 	}
@@ -219,6 +222,37 @@ func TestSIGTERMOnAFrozenVolume(t *testing.T) {
 	n.Kill()
 	s.must(n.Restart(t.Context()))
 	s.cure(health.DiskStalled, n)
+}
+
+func TestRestoreOnAFrozenVolume(t *testing.T) {
+	const path = "sys/storage/raft/snapshot"
+	s := newSite(t, 1, "")
+	n := s.Nodes[0]
+	snapshot := s.call(n, "GET", path, "").body
+	s.want(n, "PUT", "secret/later", `{"k":"v"}`, 204, "")
+
+	s.volumes[n].Freeze()
+	s.want(n, "PUT", path, snapshot, 503, "stalled")
+	s.cure(health.DiskStalled, n)
+
+	// The volume freezes once the server asks for the body.
+	conn, err := net.Dial("tcp", strings.TrimPrefix(n.Addr, "http://"))
+	s.must(err)
+	defer conn.Close()
+	s.must(conn.SetDeadline(time.Now().Add(hangLimit)))
+	fmt.Fprintf(conn, "PUT /v1/%s HTTP/1.1\r\nHost: a\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n",
+		path, s.Keys.Root, len(snapshot))
+	_, err = conn.Read(make([]byte, 1))
+	s.must(err)
+	s.volumes[n].Freeze()
+	fmt.Fprint(conn, snapshot)
+
+	s.must(s.checkDoctor(n, "stalled"))
+	if response, err := io.ReadAll(conn); !bytes.Contains(response, []byte("stalled during the transfer")) {
+		t.Errorf("got %q, %v", response, err)
+	}
+	s.cure(health.DiskStalled, n)
+	s.want(n, "GET", "secret/later", "", 200, "")
 }
 
 func TestStartOnAReadOnlyVolumeNamesTheCure(t *testing.T) {
