@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,7 +19,8 @@ const (
 // logStore is the Log as Raft sees it.
 type logStore struct {
 	Log
-	history *history
+	history  *history
+	election electionTimer
 
 	voteTerm uint64 // not stored yet; only Raft's main loop uses it
 
@@ -38,6 +40,8 @@ func (l *logStore) SetUint64(key []byte, value uint64) error {
 		l.voteTerm = value
 		return nil
 	}
+
+	defer l.election.recordWrite(time.Now())
 	return l.Log.SetUint64(key, value)
 }
 
@@ -49,6 +53,7 @@ func (l *logStore) Set(key, value []byte) error {
 	}
 
 	if string(key) == voteCandidateKey {
+		defer l.election.recordWrite(time.Now())
 		return l.Log.SetUint64([]byte(voteTermKey), l.voteTerm)
 	}
 	return nil
@@ -93,6 +98,7 @@ func (l *logStore) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	l.history.recordStored(entries)
+	l.election.reset()
 	return nil
 }
 

@@ -24,6 +24,7 @@
 //	none      nodes that a recovery left out depose its leader               inbox.wasLeftOut  raftstore's TestLostNodesReturnAfterARecovery
 //	#503      a leader with a stalled disk keeps sending heartbeats          transport.check   raftstore's TestADiskThatHangsMovesTheLead
 //	none      a node that cannot store a term never learns of its leader     HeardLeader       raftstore's TestUnwritableNodeKnowsItsLeader
+//	none      on slow disks, every election expires before its votes         electionTimer     raftstore's TestElectionOnSlowDisks
 //	#612      a leader waits forever to write to a failed pipeline           pipeline          TestFailedPipelineCloses
 //	#614      a leader whose writes fail is elected again                    Config.Unfit      raftstore's TestFailingLogWinsNoElection
 //	none      reverted disks use an index and a term twice                   history           raftstore's TestRevertedDisks
@@ -119,7 +120,7 @@ func Start(c Config) (*Node, error) {
 	}
 
 	history := &history{logger: c.Raft.Logger, state: c.State, timeline: timeline, provenCommit: proven}
-	log := &logStore{Log: c.Log, history: history}
+	log := &logStore{Log: c.Log, history: history, election: electionTimer{configured: c.Raft.ElectionTimeout}}
 	fsm := newStateMachine(c.FSM, history)
 	in, err := newInbox(c, log, fsm)
 	if err != nil {
@@ -132,6 +133,7 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 
+	log.election.raft.Store(r)
 	t.start(r)
 	return &Node{Raft: r, id: c.Raft.LocalID, transport: t}, nil
 }

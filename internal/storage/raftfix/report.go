@@ -118,3 +118,8 @@ func (n *Node) LastReport(id raft.ServerID) (Report, time.Time) {
 	f := n.transport.follower(id, n.CurrentTerm())
 	return f.report, f.heard
 }
+
+// HasForked reports whether a follower has rejected this leader's history.
+func (n *Node) HasForked(id raft.ServerID) bool {
+	return n.transport.follower(id, n.CurrentTerm()).isForked
+}

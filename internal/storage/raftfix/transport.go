@@ -230,5 +230,5 @@ func (t *transport) RequestVote(
 	own := *req // Raft shares req between goroutines
 	own.LeadershipTransfer = req.LeadershipTransfer && req.Term == t.inbox.transferTerm.Load()+1
 	*candidateField(&own) = t.history().forElection().encode()
-	return t.Transport.RequestVote(id, addr, &own, resp)
+	return t.sendVote(id, addr, &own, resp)
 }

@@ -33,11 +33,15 @@ func (s *Store) LeadsWithoutQuorum() bool {
 	return errors.Is(context.Cause(s.commits.blocked()), ErrNoQuorum) && s.raft.State() == raft.Leader
 }
 
-// FollowerFault returns why a follower of this leader cannot write, if it has just reported that.
+// FollowerFault returns why a follower of this leader stores no entries, if it has just reported that.
 func (s *Store) FollowerFault(id string) *health.Fault {
 	report, heard := s.raft.LastReport(raft.ServerID(id))
 	if time.Since(heard) > reportMaxAge {
 		return nil
+	}
+
+	if report.Unwritable == nil && s.raft.HasForked(raft.ServerID(id)) { // c61b628d says so nowhere else
+		return &health.Fault{Kind: health.DataForked, NodeID: id, Message: errForked.Error()}
 	}
 	return report.Unwritable
 }

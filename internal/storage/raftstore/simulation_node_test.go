@@ -27,6 +27,7 @@ type simNode struct {
 	failing  atomic.Bool                // the disk refuses all writes to the log
 	readOnly atomic.Bool                // also those of its index, and of a probe
 	frozen   atomic.Bool                // writes to the log wait
+	delay    atomic.Int64               // the time.Duration that each of those takes in addition
 	running  atomic.Pointer[simProcess] // nil after a crash
 
 	isEarlierRelease atomic.Bool // its messages have no timelines and reports
@@ -197,7 +198,7 @@ func (l *simLog) write(do func() error) error {
 		time.Sleep(100 * ms)
 	}
 
-	time.Sleep(2*ms + sim.upTo(8*ms))
+	time.Sleep(2*ms + sim.upTo(8*ms) + time.Duration(sim.nodes[l.process.id].delay.Load()))
 	return do()
 }
 

@@ -287,7 +287,6 @@ func TestSlowDiskKeepsItsPlace(t *testing.T) {
 				s.want(n, "GET", "sys/doctor", "", 200, "so 1 can fail")
 				s.want(active, "GET", "sys/health", "", 200, "")
 			}
-			s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-2"}`, 204, "")
 
 			for _, n := range s.Nodes {
 				log, err := os.ReadFile(n.Log())
@@ -296,6 +295,10 @@ func TestSlowDiskKeepsItsPlace(t *testing.T) {
 					t.Errorf("%s has lost its place", n.Name)
 				}
 			}
+
+			active.Kill()
+			poll.Until(t, "a failover", func() bool { return s.call(s.Nodes[1], "PUT", "secret/b", `{"k":"v"}`).status == 204 })
+			s.want(s.Nodes[1], "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-0"}`, 204, "")
 		})
 	}
 }
