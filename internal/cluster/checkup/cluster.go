@@ -153,7 +153,7 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 
 	d.Fault = resp.Fault
 	if resp.Fault == nil && resp.StorageFault != "" {
-		d.Fault = &health.Fault{NodeID: d.ID, Message: resp.StorageFault}
+		d.Fault = cmp.Or(m.Store.FollowerFault(d.ID), &health.Fault{NodeID: d.ID, Message: resp.StorageFault})
 	}
 	if !d.Fault.IsVolumeDown() {
 		d.Local = &resp.Local

@@ -76,6 +76,16 @@ func (p *peer) corruptSecret(version uint64) {
 	}
 }
 
+func (p *peer) deleteSavedCopies() {
+	p.t.Helper()
+	copies, _ := filepath.Glob(filepath.Join(p.config.Dir, "raft", "mismatch-*")) // the pattern is valid
+	for _, dir := range copies {
+		if err := os.RemoveAll(dir); err != nil {
+			p.t.Fatal(err)
+		}
+	}
+}
+
 func (p *peer) awaitNodesCheck(root, text string) doctor.Check {
 	p.t.Helper()
 	return p.awaitCheck(root, doctor.Nodes, text)
@@ -150,12 +160,7 @@ func TestDoctorNamesNodeWithDifferentData(t *testing.T) {
 	odd.start()
 	poll.Until(t, "the verdict", odd.node.Member().Diverged)
 	odd.stop()
-	copies, _ := filepath.Glob(filepath.Join(odd.config.Dir, "raft", "mismatch-*")) // the pattern is valid
-	for _, dir := range copies {                                                    // as after a crash between the verdict and the copy
-		if err := os.RemoveAll(dir); err != nil {
-			t.Fatal(err)
-		}
-	}
+	odd.deleteSavedCopies() // as after a crash between the verdict and the copy
 	odd.start()
 	if !odd.node.Member().Diverged() {
 		t.Fatal("the verdict did not survive a restart")
@@ -211,8 +216,13 @@ func TestDoctorNamesNodeWithDifferentData(t *testing.T) {
 	poll.Until(t, "three voters", func() bool { return voters(leader, root) == 3 })
 	wantEqualData(t, peers)
 	s.peer = leader
-	s.runNow()
-	poll.Until(t, "pruning", func() bool { return countBackups() < before+3 })
+	for _, p := range peers { // a node of the majority has a copy too, if it saw the difference before the third digest
+		p.deleteSavedCopies()
+	}
+	poll.Until(t, "pruning", func() bool {
+		s.runNow()
+		return countBackups() < before+3
+	})
 
 	// The runbook's steps start a server with the archived data.
 	odd.stop()

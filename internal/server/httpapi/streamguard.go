@@ -53,8 +53,8 @@ func (h *Handler) serveUntilStalled(x *exchange, s node.Session, serve func(*exc
 		if !store.IsStalled() {
 			continue
 		}
-		if hasBegun := w.detach(); hasBegun {
-			panic(http.ErrAbortHandler) // half a snapshot must not look whole
+		if detached := w.detach(); !detached { // a download only reads by now, and may be the last one from this volume
+			continue
 		}
 		x.w.Header().Set("Connection", "close") // serve may still read from it
 		return errStreamStalled
@@ -112,10 +112,14 @@ func (d *detachableWriter) Write(b []byte) (int, error) {
 	return d.to.Write(b)
 }
 
-// detach drops all later writes, and reports whether the response has begun.
-func (d *detachableWriter) detach() (hasBegun bool) {
+// detach drops all later writes, unless the response has begun.
+func (d *detachableWriter) detach() (detached bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.hasBegun {
+		return false
+	}
+
 	d.to = nil
-	return d.hasBegun
+	return true
 }
