@@ -22,18 +22,20 @@ func (s *Store) Probe(ctx context.Context, since time.Time) (hangs bool) {
 	}
 
 	p := s.disk.prober.start(since)
-	if p.isDone() {
-		return false
+	if !p.isDone() {
+		select {
+		case <-p.done:
+		case <-ctx.Done():
+			return false
+		case <-time.After(hangLimit - time.Since(p.began)):
+			return s.disk.refreshStall() != nil
+		}
 	}
 
-	select {
-	case <-p.done:
-		return false
-	case <-ctx.Done():
-		return false
-	case <-time.After(hangLimit - time.Since(p.began)):
-		return s.disk.refreshStall() != nil
+	if errors.Is(s.disk.prober.failure.Load(), syscall.ENOSPC) { // so that writes stop as soon as a report says "full"
+		s.disk.measure()
 	}
+	return false
 }
 
 // prober tests the disk on demand, because an idle node writes nothing. One write runs at a time, so a stalled disk holds one thread.

@@ -78,6 +78,9 @@ func (v *Volume) Unmount() {
 	v.must(os.Remove(v.image()))
 }
 
+// Sync makes the files that a test has written durable.
+func (v *Volume) Sync() { v.run("sync", "-f", v.dir) }
+
 // Abort makes the volume read-only, as ext4 does after an I/O error.
 func (v *Volume) Abort() { v.run("mount", "-o", "remount,abort", v.dir) }
 

@@ -55,6 +55,9 @@ func (m *machine) revertVolume(dir string) {
 	m.powerOff()
 	m.site.must(os.RemoveAll(m.data()))
 	m.site.must(copyDirectory(dir, m.data()))
+	if m.volume != nil {
+		m.volume.Sync() // or a read-only volume would lose the copy
+	}
 }
 
 // copyDirectory keeps modes, and space that the server has allocated in advance.

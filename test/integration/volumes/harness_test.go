@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -62,7 +61,7 @@ func newSite(t *testing.T, nodes int, config string) *site {
 	s.must(err)
 	for i, n := range s.Nodes {
 		s.volumes[n] = volumes[i]
-		s.must(exec.Command("sync", "-f", n.Config).Run()) // or Abort would lose it
+		volumes[i].Sync() // or Abort would lose the configuration
 	}
 	t.Cleanup(s.stop)
 
