@@ -61,9 +61,12 @@ func (f Facts) newPrefixFix(s Schedule) string {
 
 // copiesFix changes nothing when it is pasted, because only the owner can choose between the copies.
 func (s Schedule) copiesFix() string {
-	return "vault read " + s.path("snapshots") + "\n" +
-		"# To keep this cluster's data, stop the other copy, and run: vault write -f " + s.path("resume") + "\n" +
-		"# Or replace this cluster's data: vault operator raft snapshot restore <URL>"
+	fix := "vault read " + s.path("snapshots") + "\n" +
+		"# To keep this cluster's data, stop the other copy, and run: vault write -f " + s.path("resume")
+	for _, url := range s.CopyURLs {
+		fix += "\n# Or replace this cluster's data: vault operator raft snapshot restore " + quote(url)
+	}
+	return fix
 }
 
 // restoreBlockFix makes the restore block choose the newest snapshot.

@@ -153,12 +153,13 @@ type Schedule struct {
 
 	Listed       time.Time // when the bucket was last checked
 	Rehearsed    time.Time
-	Rehearsal    error // nil: a restore would work
-	Unrestorable bool  // Rehearsal proves that it would not
-	Rehearsing   bool  // Rehearsal only says that there is no result yet
-	Shared       bool  // Rehearsal is about another cluster's snapshots
-	Copies       bool  // Rehearsal is about another copy of this cluster
-	RestoreBlock error // why the configuration's restore block would not choose this schedule's snapshot
+	Rehearsal    error    // nil: a restore would work
+	Unrestorable bool     // Rehearsal proves that it would not
+	Rehearsing   bool     // Rehearsal only says that there is no result yet
+	Shared       bool     // Rehearsal is about another cluster's snapshots
+	Copies       bool     // Rehearsal is about another copy of this cluster
+	CopyURLs     []string // the newest snapshot of each such copy
+	RestoreBlock error    // why the configuration's restore block would not choose this schedule's snapshot
 
 	RestorePinned    bool   // the restore block names a time or a snapshot
 	RestoreClusterID string // this cluster's ID, if the restore block names another

@@ -83,7 +83,10 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		d.RestorePinned, d.RestoreClusterID = pinned, correctID
 
 		if !d.Stale {
-			rehearsals.Go(func() { s.rehearseRestore(ctx, d, maxAge) })
+			rehearsals.Go(func() {
+				s.rehearseRestore(ctx, d, maxAge)
+				d.CopyURLs = findOtherCopies(d.Rehearsal, offsite.InstallationOf(r.Bucket.Writer))
+			})
 		}
 	}
 	rehearsals.Wait()
@@ -105,4 +108,19 @@ func (s *Session) rehearseRestore(ctx context.Context, d *doctor.Schedule, maxAg
 	d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
 	d.Copies = errors.Is(result.Err, offsite.ErrCopies)
 	d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !d.Copies
+}
+
+// findOtherCopies returns the URLs among which a rehearsal could not choose, except that of this cluster's installation.
+func findOtherCopies(rehearsal error, installation string) (urls []string) {
+	copies, ok := errors.AsType[*offsite.CopiesError](rehearsal)
+	if !ok {
+		return nil
+	}
+
+	for _, s := range copies.Choices {
+		if s.Installation() != installation {
+			urls = append(urls, s.URL)
+		}
+	}
+	return urls
 }

@@ -22,6 +22,15 @@ var (
 
 var errTooManyObjects = errors.New("too many objects")
 
+// CopiesError is an ErrCopies with the snapshots that the owner can choose from.
+type CopiesError struct {
+	error
+	Choices []Snapshot
+}
+
+// Unwrap returns the refusal.
+func (e *CopiesError) Unwrap() error { return e.error }
+
 // reasonError is one of the Err values with a message for the user.
 type reasonError struct {
 	reason  error

@@ -162,7 +162,9 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 	}
 
 	var choices []string
+	var newest []Snapshot
 	for _, s := range contenders {
+		newest = append(newest, matching[s.Installation()][0])
 		choice := matching[s.Installation()][0].URL
 		// A cluster without an origin need not be the original: it may have restored a snapshot from before the first schedule.
 		if r := s.Receipt; r != nil && r.Origin != nil {
@@ -170,9 +172,11 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 		}
 		choices = append(choices, choice)
 	}
-	return Snapshot{}, refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, "+
+
+	refusal := refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, "+
 		"and each may have data that the others lack; specify the snapshot to use: %s",
 		c.URL(), strings.Join(choices, " or "))
+	return Snapshot{}, &CopiesError{refusal, newest}
 }
 
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
