@@ -36,6 +36,7 @@ package raftfix
 import (
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -100,8 +101,9 @@ type Received interface {
 // Node is a running Raft. Use Transfer instead of its LeadershipTransfer methods.
 type Node struct {
 	*raft.Raft
-	id        raft.ServerID
-	transport *transport
+	id          raft.ServerID
+	transport   *transport
+	configuring sync.Mutex
 }
 
 // Start starts Raft. Waiting for the result of Shutdown also stops the workarounds, and closes the transport.
@@ -133,9 +135,20 @@ func Start(c Config) (*Node, error) {
 		return nil, err
 	}
 
-	log.election.raft.Store(r)
+	n := &Node{Raft: r, id: c.Raft.LocalID, transport: t}
+	log.election.node.Store(n)
 	t.start(r)
-	return &Node{Raft: r, id: c.Raft.LocalID, transport: t}, nil
+	return n, nil
+}
+
+// UpdateConfig replaces ReloadConfig, with which concurrent callers would undo each other's changes.
+func (n *Node) UpdateConfig(change func(*raft.ReloadableConfig)) error {
+	n.configuring.Lock()
+	defer n.configuring.Unlock()
+
+	config := n.ReloadableConfig()
+	change(&config)
+	return n.ReloadConfig(config)
 }
 
 // newRaft converts Raft's panic about an unreadable log to an error.

@@ -65,7 +65,7 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
 		f.hasCompared = hasReport(resp)
-		f.isForked = f.report.NeedsState && !resp.Success && resp.LastLog == 0 // see inbox.rejectFork
+		f.isForked = f.report.NeedsState && len(resp.ID) == 0 // unlike Raft, inbox.rejectFork sets no ID
 		f.heard = time.Now()
 
 		if resp.Success {

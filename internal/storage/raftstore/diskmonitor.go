@@ -57,7 +57,7 @@ type diskMonitor struct {
 func newDiskMonitor(h *home, log logStore, c *raft.Config) *diskMonitor {
 	d := &diskMonitor{home: h, nodeID: string(c.LocalID), failurePause: abstainTimeouts * c.HeartbeatTimeout}
 	d.log, _ = log.(watchedLog)
-	d.prober.home = h
+	d.prober.write = d.writeProbe
 	d.measure()
 	return d
 }

@@ -67,3 +67,6 @@ func OpenSnapshot(s *Store) error {
 type LogFailure = logFailure
 
 func LastFailure(log raftfix.Log) *LogFailure { return log.(*retryLog).LastFailure() }
+
+// PurgeLog makes every follower that lags need a snapshot.
+func PurgeLog(s *Store) error { return s.limit.purge() }

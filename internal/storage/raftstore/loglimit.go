@@ -45,8 +45,7 @@ func (l *logLimit) enforce() error {
 
 	changed := keep != config.TrailingLogs
 	if changed {
-		config.TrailingLogs = keep
-		if err := l.peer.raft.ReloadConfig(config); err != nil {
+		if err := l.setTrailing(keep); err != nil {
 			return err
 		}
 	}
@@ -71,14 +70,16 @@ func (l *logLimit) enforce() error {
 
 // purge takes a snapshot, and deletes all entries that it includes.
 func (l *logLimit) purge() error {
-	usual := l.peer.raft.ReloadableConfig()
-	none := usual
-	none.TrailingLogs = 0
-	if err := l.peer.raft.ReloadConfig(none); err != nil {
+	usual := l.peer.raft.ReloadableConfig().TrailingLogs
+	if err := l.setTrailing(0); err != nil {
 		return err
 	}
 
 	snapshotErr := l.peer.raft.Snapshot().Error()
-	reloadErr := l.peer.raft.ReloadConfig(usual)
+	reloadErr := l.setTrailing(usual)
 	return errors.Join(snapshotErr, reloadErr)
+}
+
+func (l *logLimit) setTrailing(entries uint64) error {
+	return l.peer.raft.UpdateConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = entries })
 }

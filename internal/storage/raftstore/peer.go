@@ -98,11 +98,8 @@ func (p *peer) electIfAlone() {
 		return
 	}
 
-	usual := p.raft.ReloadableConfig()
-	shorter := usual
-	shorter.HeartbeatTimeout--
-	if err := p.raft.ReloadConfig(shorter); err != nil {
+	if err := p.raft.UpdateConfig(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout-- }); err != nil {
 		return // the election comes after the usual wait
 	}
-	_ = p.raft.ReloadConfig(usual) // it was valid before
+	_ = p.raft.UpdateConfig(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout++ }) // it was valid before
 }

@@ -22,25 +22,31 @@ func (s *Store) Probe(ctx context.Context, since time.Time) (hangs bool) {
 	}
 
 	p := s.disk.prober.start(since)
-	if !p.isDone() {
-		select {
-		case <-p.done:
-		case <-ctx.Done():
-			return false
-		case <-time.After(hangLimit - time.Since(p.began)):
-			return s.disk.refreshStall() != nil
-		}
+	if p.isDone() {
+		return false
 	}
 
-	if errors.Is(s.disk.prober.failure.Load(), syscall.ENOSPC) { // so that writes stop as soon as a report says "full"
-		s.disk.measure()
+	select {
+	case <-p.done:
+		return false
+	case <-ctx.Done():
+		return false
+	case <-time.After(hangLimit - time.Since(p.began)):
+		return s.disk.refreshStall() != nil
 	}
-	return false
+}
+
+func (d *diskMonitor) writeProbe() error {
+	err := d.home.writeFile(d.home.path(probeName), "ok\n")
+	if errors.Is(err, syscall.ENOSPC) { // so that writes stop as soon as a report says "full"
+		d.measure()
+	}
+	return err
 }
 
 // prober tests the disk on demand, because an idle node writes nothing. One write runs at a time, so a stalled disk holds one thread.
 type prober struct {
-	home    *home
+	write   func() error
 	failure atomicError // of the last probe that has returned
 
 	mu     sync.Mutex
@@ -81,7 +87,7 @@ func (p *prober) start(since time.Time) *probe {
 	p.last = next
 	go func() { // close waits for it
 		defer close(next.done)
-		p.failure.Store(p.home.writeFile(p.home.path(probeName), "ok\n"))
+		p.failure.Store(p.write())
 	}()
 	return next
 }

@@ -99,3 +99,18 @@ func TestElectionOnSlowDisks(t *testing.T) {
 		s.nodes[leader.id].mustStart(t)
 	})
 }
+
+// The slow node lags, so only the fast one can win, and it needs the slow one's vote.
+func TestElectionWithOneSlowVoter(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		slow := s.nodes[s.followers(leader)[0]]
+		slow.stop()
+		s.awaitLeader(t) // writes
+		s.nodes[leader.id].stop()
+
+		slow.delay.Store(int64(600 * ms))
+		slow.mustStart(t)
+		s.awaitLeader(t)
+		s.nodes[leader.id].mustStart(t)
+	})
+}

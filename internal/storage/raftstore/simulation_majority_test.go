@@ -5,9 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // dropExtensions removes what b1d21557 neither sends nor reads.
@@ -153,5 +155,25 @@ func TestOneAgainstOneWaitsForTheThird(t *testing.T) {
 
 		third.mustStart(t)
 		time.Sleep(time.Minute)
+	})
+}
+
+// Like a forked node, it asks for the state and reports an empty log.
+func TestEmptyDamagedNodeIsNoRival(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		lost := s.nodes[s.followers(leader)[0]]
+		lost.stop()
+		noError(t, leader.guard.TransferLeadership(t.Context(), string(s.followers(leader)[1])))
+		leader = s.awaitLeader(t)
+		noError(t, raftstore.PurgeLog(leader.store))
+
+		empty := s.nodes[slices.DeleteFunc(s.followers(leader), func(id raft.ServerID) bool { return id == lost.id })[0]]
+		empty.stop()
+		empty.disk = vfs.NewCrashableMem()
+		empty.mustStart(t)
+		raftstore.MarkDamaged(empty.running.Load().store)
+
+		s.awaitLeader(t)
+		lost.mustStart(t)
 	})
 }
