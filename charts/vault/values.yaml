@@ -446,7 +446,7 @@ server:
     timeoutSeconds: 3
 
   # Restarts a server that fails the probe. With the default path, a server fails the probe while it is sealed, or can neither write nor
-  # forward. A restart cures neither, so append &sealedcode=204&uninitcode=204 to the path.
+  # forward. To prevent those restarts, append &sealedcode=204&uninitcode=204 to the path.
   livenessProbe:
     enabled: false
     # A command to run instead of the HTTP request.

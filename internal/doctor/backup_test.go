@@ -128,3 +128,11 @@ func TestCopiesFixIsComplete(t *testing.T) {
 		t.Error(fix)
 	}
 }
+
+func TestNameCannotEndAComment(t *testing.T) {
+	const url = "s3://b/x\nreboot\n#.snap"
+	s := Schedule{Name: "a", CopyURLs: []string{url}, RivalURL: url}
+	if fixes := s.copiesFix() + s.rivalFix(); strings.Contains(fixes, "\nreboot") {
+		t.Error(fixes)
+	}
+}

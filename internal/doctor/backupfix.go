@@ -3,6 +3,7 @@ package doctor
 import (
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // isKitSchedule reports whether s takes its bucket and credentials from the recovery kit, through "operator setup".
@@ -64,9 +65,17 @@ func (s Schedule) copiesFix() string {
 	fix := "vault read " + s.path("snapshots") + "\n" +
 		"# To keep this cluster's data, stop the other copy, and run: vault write -f " + s.path("resume")
 	for _, url := range s.CopyURLs {
-		fix += "\n# Or replace this cluster's data: vault operator raft snapshot restore " + quote(url)
+		fix += "\n# Or replace this cluster's data: vault operator raft snapshot restore " + quoteURL(url)
 	}
 	return fix
+}
+
+// quoteURL gives a placeholder for a name from a bucket with a line break, which would end a comment despite the quotes.
+func quoteURL(url string) string {
+	if strings.ContainsFunc(url, unicode.IsControl) {
+		return "<URL>"
+	}
+	return quote(url)
 }
 
 // restoreBlockFix makes the restore block choose the newest snapshot.

@@ -53,8 +53,11 @@ func (h *Handler) serveUntilStalled(x *exchange, s node.Session, serve func(*exc
 		if !store.IsStalled() {
 			continue
 		}
-		if detached := w.detach(); !detached { // a download only reads by now, and may be the last one from this volume
+		if detached := w.detachIfIdle(); !detached { // this may be the last download from the volume
 			continue
+		}
+		if w.hasBegun {
+			panic(http.ErrAbortHandler) // half a snapshot must not look whole
 		}
 		x.w.Header().Set("Connection", "close") // serve may still read from it
 		return errStreamStalled
@@ -80,6 +83,7 @@ type detachableWriter struct {
 	mu       sync.Mutex
 	to       http.ResponseWriter // nil once detached
 	hasBegun bool
+	wroteAt  time.Time
 }
 
 // Header implements http.ResponseWriter.
@@ -109,14 +113,19 @@ func (d *detachableWriter) Write(b []byte) (int, error) {
 	if d.to == nil {
 		return 0, errStreamStalled
 	}
-	return d.to.Write(b)
+
+	n, err := d.to.Write(b)
+	d.wroteAt = time.Now()
+	return n, err
 }
 
-// detach drops all later writes, unless the response has begun.
-func (d *detachableWriter) detach() (detached bool) {
+// detachIfIdle drops all later writes, unless the response is still making progress.
+func (d *detachableWriter) detachIfIdle() (detached bool) {
+	const idleLimit = 5 * time.Second
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.hasBegun {
+	if time.Since(d.wroteAt) < idleLimit {
 		return false
 	}
 
