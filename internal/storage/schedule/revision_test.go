@@ -158,6 +158,8 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 
 		production.backUp(t)
 		want := clone.backUp(t).LastURL
+		production.stop()
+		production.start(t, store) // its workers have not started yet
 		production.scheduler.RecheckRivals(t.Context())
 		if got := production.report(t).Bucket.Rival; got != want {
 			t.Errorf("the status names %s, but the rival's newest snapshot is %s", got, want)
