@@ -87,7 +87,13 @@ func (t *throttle) recordChange() {
 }
 
 // waiveDebt returns st with a full budget while the first change after a quietPeriod waits for its snapshot.
+// It also waives a debt from before the clock was set back.
 func (t *throttle) waiveDebt(st Status, now time.Time) Status {
+	if st.LastStart.After(now) {
+		st.PaidUntil = time.Time{}
+		return st
+	}
+
 	changed := time.Unix(0, t.quietEnded.Load())
 	clockWentBack := changed.After(now)
 	awaitsSnapshot := !changed.Before(st.LastStart)

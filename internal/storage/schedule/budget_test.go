@@ -140,3 +140,16 @@ func TestDoctorsFixesClearTheDelay(t *testing.T) {
 		}
 	}
 }
+
+// Such a snapshot starts at once, so the doctor must not report a wait.
+func TestClockSetBackIsNoDelay(t *testing.T) {
+	now := time.Now()
+	before := now.Add(14 * time.Minute)
+	st := Status{Start: before, LastStart: before, LastEnd: before, PaidUntil: before}
+
+	var limits throttle
+	limits.begin(Plan{Interval: time.Hour, OnChange: time.Second}, st, now, now)
+	if delay := limits.recentDelay(now); delay != 0 {
+		t.Errorf("reports a delay of %v", delay)
+	}
+}
