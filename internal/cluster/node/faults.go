@@ -29,7 +29,7 @@ const (
 	// fault. A collector that fails under load fails for whichever node leads.
 	collectorBackoff = 10 * time.Minute
 
-	// The least time between two tests of the disk: while requests fail for their audit records, and while there is no leader.
+	// The minimum intervals between disk probes, during an audit failure and without a leader.
 	auditProbeInterval      = 5 * time.Second
 	leaderlessProbeInterval = time.Minute
 )

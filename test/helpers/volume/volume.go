@@ -84,7 +84,7 @@ func (v *Volume) Sync() { v.run("sync", "-f", v.dir) }
 // Abort makes the volume read-only, as ext4 does after an I/O error.
 func (v *Volume) Abort() { v.run("mount", "-o", "remount,abort", v.dir) }
 
-// Remount ends Abort, as deleting a pod does. Whatever was not synced is lost. No process may use the volume.
+// Remount makes an aborted volume writable again, and loses its unsynced writes. Stop all processes that use the volume first.
 func (v *Volume) Remount() {
 	v.run("umount", v.dir)
 	v.mount()
