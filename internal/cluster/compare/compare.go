@@ -187,6 +187,7 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 		reports := fetchReports(ctx, m)
 		after = c.judge.update(after, servers, own, reports, m.Store.Applied())
 		after.Savers = findSavers(after.Savers, servers, reports)
+		recordComparisons(m.Store, own[0], reports)
 		c.polling.record(own[0], reports, len(servers)-1)
 	}
 
@@ -207,6 +208,14 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 		return
 	}
 	c.verdictUnsaved = false
+}
+
+func recordComparisons(store *raftstore.Store, own raftstore.Digest, reports map[string]*member.DataState) {
+	for id, report := range reports {
+		if equal, compared := Equal([]raftstore.Digest{own}, report); compared {
+			store.RecordComparison(id, equal)
+		}
+	}
 }
 
 func (c *Comparer) logVerdict(before, v raftstore.Verdict) {

@@ -197,8 +197,9 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 		return nil, errLeftOut
 	}
 
+	leader := decodeTimeline(*leaderField(&req))
 	fromEntries := startingAt(position{req.PrevLogEntry, req.PrevLogTerm}).with(req.Entries...) // an earlier release sends no timeline
-	forked, err := in.history.checkLeader(req.Term, decodeTimeline(*leaderField(&req)), fromEntries)
+	forked, err := in.history.checkLeader(req.Term, leader, fromEntries)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +224,9 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 		return nil, err
 	}
 
-	in.state.Report().addTo(resp)
+	report := in.state.Report()
+	report.SameHistory = in.history.current().oldestIndex() <= leader.oldestIndex()
+	report.addTo(resp)
 	if !resp.Success || isHeartbeat {
 		return resp, nil
 	}

@@ -11,13 +11,13 @@ import (
 // between two histories a clock decides. So a leader counts the histories before it replaces one (ADR 46).
 
 var errUndecided = errors.New("raftfix: a node has another history, which may be the majority's, so it keeps its data " +
-	"until more voters run this release; see docs/operations/data-mismatch.md")
+	"until more voters have been compared; see docs/operations/data-mismatch.md")
 
 // census is what a leader knows about its voters' histories.
 type census struct {
 	voters  int
 	rivals  int // the most that share another history
-	unknown int // they have not responded in this term, or their release does not say
+	unknown int // neither their timelines nor their hashes have shown whose history they have
 }
 
 func (c census) isOutvoted() bool    { return 2*c.rivals > c.voters }
@@ -25,21 +25,50 @@ func (c census) mayBeOutvoted() bool { return 2*(c.rivals+c.unknown) > c.voters 
 
 func (t *transport) takeCensus(term uint64) (c census) {
 	var forks []timeline
+	differing := 0
 	for _, id := range votersOf(t.inbox.raft) {
 		c.voters++
 		f := t.follower(id, term)
-		if fork, isRival := f.rivalHistory(); isRival {
+		fork, isRival := f.rivalHistory()
+		isOverruled := f.isForked && !isRival
+
+		switch {
+		case isRival:
 			forks = append(forks, fork)
-		} else if id != t.id && !f.hasCompared {
+		case id == t.id, f.hasSameHistory, f.hash == hashEqual, isOverruled:
+		case f.hash == hashDiffers:
+			differing++
+		default:
 			c.unknown++
 		}
 	}
 
+	if len(forks) == 0 { // a rival may still appear
+		c.unknown += differing
+	}
 	for _, fork := range forks {
 		sharing := slices.DeleteFunc(slices.Clone(forks), fork.forksFrom)
-		c.rivals = max(c.rivals, len(sharing))
+		c.rivals = max(c.rivals, len(sharing)+differing)
 	}
 	return c
+}
+
+// hashResult is the outcome of comparing a follower's data with its leader's (ADR 45).
+type hashResult int
+
+const (
+	hashUnknown hashResult = iota
+	hashEqual
+	hashDiffers
+)
+
+// RecordComparison records whether a follower's data equals this leader's. It counts if the follower's timeline proves nothing.
+func (n *Node) RecordComparison(id raft.ServerID, isEqual bool) {
+	result := hashDiffers
+	if isEqual {
+		result = hashEqual
+	}
+	n.transport.updateFollower(id, n.CurrentTerm(), func(f *follower) { f.hash = result })
 }
 
 // rivalHistory returns the follower's timeline, if it contradicts the leader's. With a quorum recovery, the owner has overruled it.

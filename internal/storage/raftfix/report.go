@@ -18,10 +18,13 @@ type Report struct {
 
 	Unwritable *health.Fault `json:"unwritable,omitempty"`
 	Fork       []byte        `json:"fork,omitempty"` // its timeline, if that contradicts the leader's; c61b628d omits it
+
+	// SameHistory means that its timeline matches the one in the request, and reaches back as far. c61b628d omits it.
+	SameHistory bool `json:"same_history,omitempty"`
 }
 
-// emptyReport shows that the follower compares timelines, and has found no fork. Never modify it.
-var emptyReport = []byte("{}")
+// usualReport saves encoding and decoding nearly every report. Never modify it.
+var usualReport = []byte(`{"same_history":true}`)
 
 // follower is what this node knows about another, while it leads term.
 type follower struct {
@@ -30,24 +33,28 @@ type follower struct {
 	report  Report
 	heard   time.Time // when it last responded
 
-	hasCompared bool // it has checked this node's timeline against its own
-	isForked    bool // and has found a contradiction
+	isForked       bool // its timeline contradicts this node's
+	hasSameHistory bool // it has confirmed this node's whole timeline; a pipeline sends only the end
+	hash           hashResult
 
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
 }
 
 func (r Report) addTo(resp *raft.AppendEntriesResponse) {
-	resp.Addr = emptyReport
-	if r.NeedsState || r.Full != "" || r.Unwritable != nil {
+	switch {
+	case r.NeedsState || r.Full != "" || r.Unwritable != nil:
 		resp.Addr, _ = json.Marshal(r) // cannot fail
+	case r.SameHistory:
+		resp.Addr = usualReport
 	}
 }
 
-func hasReport(resp *raft.AppendEntriesResponse) bool { return bytes.HasPrefix(resp.Addr, []byte("{")) }
-
 func reportIn(resp *raft.AppendEntriesResponse) Report {
-	if !hasReport(resp) || len(resp.Addr) == len(emptyReport) {
+	if bytes.Equal(resp.Addr, usualReport) {
+		return Report{SameHistory: true}
+	}
+	if isJSON := bytes.HasPrefix(resp.Addr, []byte("{")); !isJSON {
 		return Report{}
 	}
 
@@ -64,7 +71,6 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
-		f.hasCompared = hasReport(resp)
 		f.isForked = f.report.NeedsState && len(resp.ID) == 0 // unlike Raft, inbox.rejectFork sets no ID
 		f.heard = time.Now()
 

@@ -61,6 +61,14 @@ func (t timeline) newest() epoch {
 	return e
 }
 
+// oldestIndex returns the index of the first known entry, or 0. A fork before it goes unnoticed.
+func (t timeline) oldestIndex() uint64 {
+	if len(t.epochs) == 0 {
+		return 0
+	}
+	return t.epochs[0].first
+}
+
 // upTo drops the entries after index.
 func (t timeline) upTo(index uint64) timeline {
 	for len(t.epochs) > 0 && t.epochs[len(t.epochs)-1].first > index {

@@ -143,6 +143,8 @@ func (t *transport) sendEntries(
 	}
 
 	t.recordResponse(id, req, resp)
+	isConfirmed := resp.Term <= req.Term && reportIn(resp).SameHistory
+	t.updateFollower(id, req.Term, func(f *follower) { f.hasSameHistory = isConfirmed })
 	return nil
 }
 

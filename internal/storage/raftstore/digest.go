@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -47,6 +48,11 @@ func (s *Store) Digests() (latest []Digest, hashing bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.digests), h.running
+}
+
+// RecordComparison tells a leader whether a member's latest digest equals its own. That may decide between two histories.
+func (s *Store) RecordComparison(id string, isEqual bool) {
+	s.raft.RecordComparison(raft.ServerID(id), isEqual)
 }
 
 // encodeMarker returns an ordinary entry that deletes an absent key. The deletion makes every release store the

@@ -177,3 +177,84 @@ func TestEmptyDamagedNodeIsNoRival(t *testing.T) {
 		lost.mustStart(t)
 	})
 }
+
+// An earlier release has compacted the term in which the histories parted, so one timeline fits both. Only hashes can decide.
+func TestVoterWithAShortTimelineCountsByItsHash(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		for seed, runs := uint64(0), 0; runs < 6 && !t.Failed(); seed++ {
+			if hasDiverged := runShortTimeline(t, seed); hasDiverged {
+				runs++
+			}
+		}
+	})
+}
+
+func runShortTimeline(t *testing.T, seed uint64) (diverged bool) {
+	s := newSimulation(seed, 3)
+	s.trailingLogs = 10_000
+	defer s.stop()
+	defer s.report(t, seed)
+
+	odd := s.divergeOnEarlierRelease(t)
+	if odd == nil {
+		return false
+	}
+	s.mustLead(t, odd)
+	followers := s.followers(s.leader())
+	good, short := s.nodes[followers[0]], s.nodes[followers[1]]
+
+	time.Sleep(time.Second)
+	noError(t, raftstore.PurgeLog(short.running.Load().store))
+	odd.isEarlierRelease.Store(false)
+	for _, n := range []*simNode{short, good} {
+		n.stop()
+		if n == short {
+			noError(t, raftstore.DropTimeline(n.disk))
+		}
+		time.Sleep(5 * time.Second) // a simulated pipeline would outlast a quicker restart
+		n.isEarlierRelease.Store(false)
+		n.mustStart(t)
+		time.Sleep(20 * time.Second)
+	}
+
+	time.Sleep(time.Minute)
+	s.compareHashes(t)
+	if _, found := mustContents(t, good.running.Load().store)["of the majority"]; !found {
+		t.Fatalf("%s lacks a write that two of three nodes had", good.id)
+	}
+	if s.awaitLeader(t).id == odd.id {
+		t.Fatalf("%s still leads", odd.id)
+	}
+
+	s.mustLead(t, good)
+	s.compareHashes(t)
+	noError(t, s.converge())
+	return true
+}
+
+func (s *simulation) mustLead(t *testing.T, n *simNode) {
+	for range 10 {
+		leader := s.awaitLeader(t)
+		if leader.id == n.id {
+			return
+		}
+		_ = leader.guard.TransferLeadership(t.Context(), string(n.id)) // the next round checks it
+	}
+	t.Fatalf("%s does not lead", n.id)
+}
+
+// compareHashes does the work of the leader's compare.Comparer, and gives the cluster time to act on the result.
+func (s *simulation) compareHashes(t *testing.T) {
+	leader := s.awaitLeader(t)
+	_, err := leader.store.WriteMarker(t.Context())
+	noError(t, err)
+	time.Sleep(10 * time.Second)
+
+	own, _ := leader.store.Digests()
+	for _, id := range s.followers(leader) {
+		if theirs, _ := s.nodes[id].running.Load().store.Digests(); len(theirs) > 0 && theirs[0].Marker == own[0].Marker {
+			leader.store.RecordComparison(string(id), theirs[0] == own[0])
+		}
+	}
+	time.Sleep(time.Minute)
+}
