@@ -128,17 +128,23 @@ func (p *peer) followAdvice(dir, fix string, leader *peer, root string) {
 	}
 }
 
+// retainOneBackup adds a schedule, and returns a function that counts its snapshots.
+func (s scheduled) retainOneBackup(t *testing.T) (count func() int) {
+	dir := t.TempDir()
+	s.configure(`{"storage_type":"local","interval":"1h","retain":1,"path_prefix":"` + dir + `"}`)
+
+	return func() int {
+		files, _ := filepath.Glob(filepath.Join(dir, "*.snap")) // the pattern is valid
+		return len(files)
+	}
+}
+
 func TestDoctorNamesNodeWithDifferentData(t *testing.T) {
 	t.Parallel()
 	peers, shares, root := three(t)
 	leader, odd := standby(t, peers)
 	s := scheduled{leader, shares, root}
-	backups := t.TempDir()
-	countBackups := func() int {
-		files, _ := filepath.Glob(filepath.Join(backups, "*.snap")) // the pattern is valid
-		return len(files)
-	}
-	s.configure(`{"storage_type":"local","interval":"1h","retain":1,"path_prefix":"` + backups + `"}`)
+	countBackups := s.retainOneBackup(t)
 
 	secret := strings.Repeat("s", 4000)
 	version := leader.node.State().AppliedIndex + 1
@@ -308,12 +314,7 @@ func TestSavedCopyKeepsBackups(t *testing.T) {
 	peers, shares, root := three(t)
 	leader, saver := standby(t, peers)
 	s := scheduled{leader, shares, root}
-	backups := t.TempDir()
-	countBackups := func() int {
-		files, _ := filepath.Glob(filepath.Join(backups, "*.snap")) // the pattern is valid
-		return len(files)
-	}
-	s.configure(`{"storage_type":"local","interval":"1h","retain":1,"path_prefix":"` + backups + `"}`)
+	countBackups := s.retainOneBackup(t)
 
 	saver.stop()
 	saved := filepath.Join(saver.config.Dir, "raft", "mismatch-7")

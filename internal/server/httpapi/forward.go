@@ -112,7 +112,8 @@ func (h *Handler) atLeader(x *exchange, serve func(*exchange, node.Session) erro
 			err := h.node.Member().VerifyLeader(x.ctx)
 			if err == nil {
 				err = serve(x, s)
-				x.repeated = x.repeated || err != nil
+				served, _ := errors.AsType[servedError](err)
+				x.repeated = !served.noEffect
 			}
 			if err == nil {
 				return

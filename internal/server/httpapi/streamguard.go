@@ -26,7 +26,7 @@ func (h *Handler) serveUntilStalled(x *exchange, s node.Session, serve func(*exc
 	if isUpload && s.Knows(x.ctx, clientToken(x.r)) {
 		store.Probe(x.ctx, time.Now())
 		if !store.CanWrite() {
-			return storage.ErrNotLeader
+			return x.wrapServeError(storage.ErrNotLeader)
 		}
 	}
 
