@@ -19,7 +19,7 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 	unfit := map[string]string{}
 	leaver, _ := m.FindMember(id)
 	if leaver.Voter {
-		unfit = r.findUnfit(ctx, m, remaining)
+		unfit = findUnfit(r.reports.pollMembers(ctx, m), remaining, id)
 	}
 
 	refusal := fmt.Sprintf("the cluster would lose quorum without %q, so it was not removed", id)
@@ -34,14 +34,17 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 	return nil
 }
 
-// findUnfit returns the problem of each of the voters that does not respond, or has a storage fault.
-func (r *Roster) findUnfit(ctx context.Context, m *member.Member, voters []string) map[string]string {
+// findUnfit returns the problem of each voter that cannot stand in for the leaver. A voter that can still write, as on a full disk,
+// is unfit only if the leaver is healthy.
+func findUnfit(states map[string]member.PeerState, voters []string, leaver string) map[string]string {
+	leaving, responds := states[leaver]
+	isLeaverHealthy := responds && !leaving.Fault.IsStorage()
+
 	unfit := map[string]string{}
-	states := r.reports.pollMembers(ctx, m)
 	for _, id := range voters {
 		if st, responds := states[id]; !responds {
 			unfit[id] = "it does not respond"
-		} else if st.Fault.IsStorage() {
+		} else if st.Fault.IsStorage() && (st.Fault.Unwritable || isLeaverHealthy) {
 			unfit[id] = st.Fault.Kind.Problem()
 		}
 	}

@@ -37,11 +37,8 @@ func (s *Store) Probe(ctx context.Context, since time.Time) (hangs bool) {
 }
 
 func (d *diskMonitor) writeProbe() error {
-	err := d.home.writeFile(d.home.path(probeName), "ok\n")
-	if errors.Is(err, syscall.ENOSPC) { // so that writes stop as soon as a report says "full"
-		d.measure()
-	}
-	return err
+	defer d.measure() // the write can reuse its block on a full disk
+	return d.home.writeFile(d.home.path(probeName), "ok\n")
 }
 
 // prober tests the disk on demand, because an idle node writes nothing. One write runs at a time, so a stalled disk holds one thread.

@@ -21,6 +21,9 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
+// largeSecret exceeds what a leader still accepts while a disk is full.
+var largeSecret = `{"k":"` + strings.Repeat("x", 300<<10) + `"}`
+
 // forEachFault runs test with a volume that freezes, and with one that turns read-only.
 func forEachFault(t *testing.T, test func(*testing.T, health.Kind)) {
 	t.Parallel()
@@ -99,6 +102,19 @@ func TestRemovalNeedsVotersThatWrite(t *testing.T) {
 	})
 }
 
+func TestDeadVoterIsRemovedBesideAFullDisk(t *testing.T) {
+	s := newSite(t, 3, "")
+	active, full := s.Nodes[0], s.Nodes[1]
+	s.volumes[full].Fill()
+	s.must(s.checkDoctor(active, "[disk_space]"))
+
+	s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-2"}`, 503, "vault-1: the data disk is full")
+	s.Nodes[2].Kill()
+	s.await(active, "PUT", "secret/b", largeSecret, 503, "a disk is full")
+	s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-2"}`, 204, "")
+	s.want(active, "GET", "secret/a", "", 200, `"k":"v"`)
+}
+
 // majorities are the ways to break most nodes: those from the index first to last.
 var majorities = map[string]struct{ nodes, first, last int }{
 	"single server":      {1, 0, 0},
@@ -161,7 +177,7 @@ func TestFullVolumes(t *testing.T) {
 			}
 
 			for _, n := range s.Nodes {
-				s.await(n, "PUT", "secret/b", `{"k":"`+strings.Repeat("x", 300<<10)+`"}`, 503, "a disk is full")
+				s.await(n, "PUT", "secret/b", largeSecret, 503, "a disk is full")
 				s.await(n, "GET", "secret/a", "", 200, `"k":"v"`)
 				s.must(s.checkDoctor(n, "[disk_space]"))
 			}
@@ -232,7 +248,7 @@ func TestRestoreOnAFrozenVolume(t *testing.T) {
 	s.want(n, "PUT", "secret/later", `{"k":"v"}`, 204, "")
 
 	s.volumes[n].Freeze()
-	s.want(n, "PUT", path, snapshot, 503, "stalled")
+	s.want(n, "PUT", path, snapshot, 503, "nothing was done")
 	s.cure(health.DiskStalled, n)
 
 	// The volume freezes once the server asks for the body.
