@@ -383,13 +383,18 @@ func loseAllDisks(o *owner, c *choice) {
 
 // restoreCluster reports whether the owner had to name a snapshot.
 func restoreCluster(o *owner, s *schedule) (refused bool) {
-	index := s.named().index
+	named := s.named()
 	byName := s.name == directory && o.keys.shares == nil // see restoreNewest
 	for _, other := range o.schedules {                   // the lost cluster may have stored later snapshots there
+		mayBePassedOver := other != s || byName
 		for _, stored := range other.snapshots() {
-			other.forked = other.forked || (other != s || byName) && (s.forked || stored.index > index)
+			isOfLaterWriter := stored.writer != named.writer && stored.name > named.name // its indexes start again
+			if mayBePassedOver && (s.forked || stored.index > named.index || isOfLaterWriter) {
+				other.forked = true
+			}
 		}
 	}
+
 	if refused = restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket); refused {
 		recordFork(o) // the snapshot that the owner named need not be the newest
 	}
