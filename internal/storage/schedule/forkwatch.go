@@ -71,13 +71,11 @@ func (s *Scheduler) RecheckRivals(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
 	defer cancel()
 
-	// A node that has just become active has no workers yet. The channel holds one send, so the third waits for a whole pass.
-	for range 3 {
-		select {
-		case s.wake <- struct{}{}:
-		case <-s.stopped:
-		case <-ctx.Done():
-		}
+	// A node that has just become active has no workers yet.
+	select {
+	case <-s.started:
+	case <-s.stopped:
+	case <-ctx.Done():
 	}
 
 	for name, w := range *s.workers.Load() {

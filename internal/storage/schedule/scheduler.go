@@ -51,12 +51,13 @@ type Scheduler struct {
 	workers atomic.Pointer[map[string]*worker] // by name; copy-on-write
 	changed atomic.Bool                        // whether any change was seen, for workers that start later
 	wake    chan struct{}                      // makes run read the plans now
+	started chan struct{}                      // closed once run has read the plans
 	stopped chan struct{}                      // closed when run returns
 }
 
 // New returns a Scheduler that does nothing until Start.
 func New(c Config) *Scheduler {
-	s := &Scheduler{config: c, wake: make(chan struct{}, 1), stopped: make(chan struct{})}
+	s := &Scheduler{config: c, wake: make(chan struct{}, 1), started: make(chan struct{}), stopped: make(chan struct{})}
 	s.workers.Store(&map[string]*worker{})
 	return s
 }
@@ -82,6 +83,7 @@ func (s *Scheduler) WatchChanges() (stop func()) {
 // run gives each plan its own goroutine, so a bucket that hangs delays no other plan.
 func (s *Scheduler) run(ctx context.Context) {
 	defer close(s.stopped)
+	markStarted := sync.OnceFunc(func() { close(s.started) })
 
 	for {
 		select {
@@ -97,6 +99,7 @@ func (s *Scheduler) run(ctx context.Context) {
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
 			s.config.Logger.Error("cannot read the snapshot schedules; trying again", "error", err)
 		}
+		markStarted()
 	}
 }
 
