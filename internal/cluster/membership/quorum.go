@@ -94,7 +94,7 @@ func requireQuorum(ctx context.Context, m *member.Member, voters []string, unfit
 			problems = append(problems, id+": it did not complete a test write in time")
 		}
 	}
-	return engine.Errorf(engine.Unavailable, "%s: run \"vault operator doctor\", and first repair or remove the voters that cannot write (%s)",
+	return engine.Errorf(engine.Unavailable, "%s: run \"vault operator doctor\", and first repair or remove the faulty voters (%s)",
 		refusal, strings.Join(problems, "; "))
 }
 
