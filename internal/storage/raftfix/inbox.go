@@ -225,7 +225,7 @@ func (in *inbox) append(req raft.AppendEntriesRequest) (*raft.AppendEntriesRespo
 	}
 
 	report := in.state.Report()
-	report.SameHistory = in.history.current().oldestIndex() <= leader.oldestIndex()
+	report.SameHistory = in.history.current().canConfirm(leader)
 	report.addTo(resp)
 	if !resp.Success || isHeartbeat {
 		return resp, nil

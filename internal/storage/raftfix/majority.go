@@ -10,13 +10,13 @@ import (
 // An election does not show that most voters have the winner's history: earlier releases vote without comparing timelines, and
 // between two histories a clock decides. So a leader counts the histories before it replaces one (ADR 46).
 
-var errUndecided = errors.New("raftfix: a node has another history, which may be the majority's, so it keeps its data " +
+var errUndecided = errors.New("raftfix: a node may have the majority's history instead of this leader's, so it keeps its data " +
 	"until more voters have been compared; see docs/operations/data-mismatch.md")
 
 // census is what a leader knows about its voters' histories.
 type census struct {
 	voters  int
-	rivals  int // the most that share another history
+	rivals  int // the most that may share one other history
 	unknown int // neither their timelines nor their hashes have shown whose history they have
 }
 
@@ -30,12 +30,12 @@ func (t *transport) takeCensus(term uint64) (c census) {
 		c.voters++
 		f := t.follower(id, term)
 		fork, isRival := f.rivalHistory()
-		isOverruled := f.isForked && !isRival
 
 		switch {
 		case isRival:
 			forks = append(forks, fork)
-		case id == t.id, f.hasSameHistory, f.hash == hashEqual, isOverruled:
+		case id == t.id || f.supportsLeader():
+			continue
 		case f.hash == hashDiffers:
 			differing++
 		default:
@@ -62,7 +62,7 @@ const (
 	hashDiffers
 )
 
-// RecordComparison records whether a follower's data equals this leader's. It counts if the follower's timeline proves nothing.
+// RecordComparison records whether a follower's data equals this leader's. The census uses it if the timelines prove nothing.
 func (n *Node) RecordComparison(id raft.ServerID, isEqual bool) {
 	result := hashDiffers
 	if isEqual {
@@ -82,10 +82,26 @@ func (f follower) rivalHistory() (fork timeline, isRival bool) {
 	return fork, !predatesRecovery(fork.newest().term, f.term)
 }
 
-// mustSpare reports whether a follower has another history, which may be the majority's.
+// supportsLeader reports whether the follower is known to have the leader's history, or one that a quorum recovery has overruled.
+func (f follower) supportsLeader() bool {
+	if _, isRival := f.rivalHistory(); isRival {
+		return false
+	}
+	return f.hasSameHistory || f.hash == hashEqual || f.isForked
+}
+
+// mustSpare reports whether a follower may have a rival's history, and that may be the majority's. While no rival is known,
+// every follower may catch up, or no cluster of an earlier release could be upgraded.
 func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
-	_, isRival := t.follower(id, term).rivalHistory()
-	return isRival && t.takeCensus(term).mayBeOutvoted()
+	f := t.follower(id, term)
+	if f.supportsLeader() {
+		return false
+	}
+
+	_, isRival := f.rivalHistory()
+	c := t.takeCensus(term)
+	isDisputed := isRival || c.rivals > 0
+	return isDisputed && c.mayBeOutvoted()
 }
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,

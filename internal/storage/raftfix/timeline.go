@@ -61,12 +61,15 @@ func (t timeline) newest() epoch {
 	return e
 }
 
-// oldestIndex returns the index of the first known entry, or 0. A fork before it goes unnoticed.
-func (t timeline) oldestIndex() uint64 {
-	if len(t.epochs) == 0 {
-		return 0
+// canConfirm reports whether t knows the leader's oldest entry, and so would notice any fork that the leader can.
+// An empty node has no history that could differ.
+func (t timeline) canConfirm(leader timeline) bool {
+	if len(leader.epochs) == 0 {
+		return false
 	}
-	return t.epochs[0].first
+
+	_, knowsOldest := t.at(leader.epochs[0].first)
+	return knowsOldest || t.last == 0
 }
 
 // upTo drops the entries after index.

@@ -85,9 +85,7 @@ func runWrongLeader(t *testing.T, seed uint64) (diverged bool) {
 	time.Sleep(time.Minute)
 	for _, id := range s.ids[:3] {
 		p := s.nodes[id].running.Load()
-		if _, found := mustContents(t, p.store)["of the majority"]; !found {
-			t.Fatalf("%s lacks a write that two of three nodes had", id)
-		}
+		wantMajorityWrite(t, s.nodes[id])
 		if p.store.HasSavedData() != (id == odd.id) {
 			t.Errorf("%s has saved %v, and %s had diverged", id, p.savedStates(), odd.id)
 		}
@@ -178,18 +176,70 @@ func TestEmptyDamagedNodeIsNoRival(t *testing.T) {
 	})
 }
 
-// An earlier release has compacted the term in which the histories parted, so one timeline fits both. Only hashes can decide.
 func TestVoterWithAShortTimelineCountsByItsHash(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		short.upgrade(t)
+		good.upgrade(t)
+		s.compareHashes(t)
+
+		wantMajorityWrite(t, good)
+		if s.awaitLeader(t).id == odd.id {
+			t.Fatalf("%s still leads", odd.id)
+		}
+
+		s.mustLead(t, good)
+		s.compareHashes(t)
+		noError(t, s.converge())
+	})
+}
+
+// A snapshot would make that voter repeat the leader's data, and so decide the dispute.
+func TestLaggingVoterWithAShortTimelineKeepsItsData(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		for range 5 {
+			s.awaitLeader(t) // writes
+		}
+		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+
+		good.upgrade(t)
+		short.upgrade(t)
+		time.Sleep(time.Minute)
+
+		wantMajorityWrite(t, good)
+		wantMajorityWrite(t, short)
+	})
+}
+
+func wantMajorityWrite(t *testing.T, n *simNode) {
+	t.Helper()
+	if _, found := mustContents(t, n.running.Load().store)["of the majority"]; !found {
+		t.Fatalf("%s lacks a write that two of three nodes had", n.id)
+	}
+}
+
+func (n *simNode) upgrade(t *testing.T) {
+	n.stop()
+	time.Sleep(5 * time.Second) // a simulated pipeline would outlast a quicker restart
+	n.isEarlierRelease.Store(false)
+	n.mustStart(t)
+	time.Sleep(20 * time.Second)
+}
+
+// shortTimelineTest starts with odd as the upgraded leader. short is stopped, and its timeline fits both histories, because
+// an earlier release has compacted the term in which they parted.
+type shortTimelineTest func(t *testing.T, s *simulation, odd, good, short *simNode)
+
+func withShortTimeline(t *testing.T, test shortTimelineTest) {
 	inBubble(t, func(t *testing.T) {
-		for seed, runs := uint64(0), 0; runs < 6 && !t.Failed(); seed++ {
-			if hasDiverged := runShortTimeline(t, seed); hasDiverged {
+		for seed, runs := uint64(0), 0; runs < 8 && !t.Failed(); seed++ {
+			if hasDiverged := runShortTimeline(t, seed, test); hasDiverged {
 				runs++
 			}
 		}
 	})
 }
 
-func runShortTimeline(t *testing.T, seed uint64) (diverged bool) {
+func runShortTimeline(t *testing.T, seed uint64, test shortTimelineTest) (diverged bool) {
 	s := newSimulation(seed, 3)
 	s.trailingLogs = 10_000
 	defer s.stop()
@@ -205,30 +255,11 @@ func runShortTimeline(t *testing.T, seed uint64) (diverged bool) {
 
 	time.Sleep(time.Second)
 	noError(t, raftstore.PurgeLog(short.running.Load().store))
+	short.stop()
+	noError(t, raftstore.DropTimeline(short.disk))
 	odd.isEarlierRelease.Store(false)
-	for _, n := range []*simNode{short, good} {
-		n.stop()
-		if n == short {
-			noError(t, raftstore.DropTimeline(n.disk))
-		}
-		time.Sleep(5 * time.Second) // a simulated pipeline would outlast a quicker restart
-		n.isEarlierRelease.Store(false)
-		n.mustStart(t)
-		time.Sleep(20 * time.Second)
-	}
 
-	time.Sleep(time.Minute)
-	s.compareHashes(t)
-	if _, found := mustContents(t, good.running.Load().store)["of the majority"]; !found {
-		t.Fatalf("%s lacks a write that two of three nodes had", good.id)
-	}
-	if s.awaitLeader(t).id == odd.id {
-		t.Fatalf("%s still leads", odd.id)
-	}
-
-	s.mustLead(t, good)
-	s.compareHashes(t)
-	noError(t, s.converge())
+	test(t, s, odd, good, short)
 	return true
 }
 
