@@ -113,10 +113,48 @@ func (b *bench) meanRates(ctx context.Context, clusters [2]*versusCluster, w wor
 	return means, nil
 }
 
+// measureIdleBefore lets both versions idle at the same time, and sums the CPU time of each one's servers.
+func (b *bench) measureIdleBefore(ctx context.Context) ([]change, error) {
+	binDir, err := cluster.Build(ctx, b.log)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []change
+	for _, nodes := range []int{1, 3} {
+		var sums [2]float64
+		group, ctx := errgroup.WithContext(ctx)
+		for i, dir := range []string{binDir, b.before} {
+			group.Go(func() error {
+				servers, err := b.idle(ctx, nodes, dir)
+				for _, s := range servers {
+					sums[i] += float64(s.CPU.Microseconds()) / s.Over.Seconds()
+				}
+				return err
+			})
+		}
+		if err := group.Wait(); err != nil {
+			return nil, err
+		}
+
+		changes = append(changes, change{fmt.Sprintf("%d server(s)", nodes), sums[0], sums[1]})
+	}
+	return changes, nil
+}
+
 func (r report) changes(w io.Writer) {
 	fmt.Fprintf(w, "Three nodes with TLS and a file audit device; %d connections to the active node.\n\n", r.Connections)
+	writeChanges(w, r.Changes)
+}
+
+func (r report) idleChanges(w io.Writer) {
+	fmt.Fprint(w, "CPU time of idle servers, in microseconds per second.\n\n")
+	writeChanges(w, r.IdleChanges)
+}
+
+func writeChanges(w io.Writer, changes []change) {
 	fmt.Fprintln(w, "| measurement | now | before | ratio |\n|---|---:|---:|---:|")
-	for _, c := range r.Changes {
+	for _, c := range changes {
 		fmt.Fprintf(w, "| %s | %.0f | %.0f | %.2f |\n", c.Name, c.Now, c.Before, c.Now/c.Before)
 	}
 }

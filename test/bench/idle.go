@@ -26,7 +26,7 @@ type rest struct {
 // measureIdle measures one server, and each of three, once their start is behind them.
 func (b *bench) measureIdle(ctx context.Context) (out []rest, err error) {
 	for _, nodes := range []int{1, 3} {
-		rests, err := b.idle(ctx, nodes)
+		rests, err := b.idle(ctx, nodes, "")
 		if err != nil {
 			return nil, err
 		}
@@ -35,8 +35,14 @@ func (b *bench) measureIdle(ctx context.Context) (out []rest, err error) {
 	return out, nil
 }
 
-func (b *bench) idle(ctx context.Context, nodes int) ([]rest, error) {
-	c, err := cluster.Start(ctx, filepath.Join(b.dir, fmt.Sprintf("idle-%d", nodes)), cluster.Options{Nodes: nodes, Patience: b.patience, Log: "warn", Stderr: b.log})
+// idle measures the servers in binDir, or this version's if that is empty.
+func (b *bench) idle(ctx context.Context, nodes int, binDir string) ([]rest, error) {
+	dir, err := os.MkdirTemp(b.dir, "idle-")
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := cluster.Start(ctx, dir, cluster.Options{Nodes: nodes, BinDir: binDir, Patience: b.patience, Log: "warn", Stderr: b.log})
 	if err != nil {
 		return nil, err
 	}

@@ -84,7 +84,7 @@ func main() {
 	flag.IntVar(&o.conns, "connections", 0, "with -vault, -costs, -writes or -growth, the `number` of clients (default 64)")
 	flag.StringVar(&o.vault, "vault", "", "compare with this `binary` of Vault, on three nodes with TLS and audit")
 	flag.StringVar(&o.only, "only", "", "measure only the requests whose `name` holds this")
-	flag.StringVar(&o.before, "before", "", "compare with the binaries of another version in this `directory`: on three nodes, or by -costs")
+	flag.StringVar(&o.before, "before", "", "compare with the binaries of another version in this `directory`: on three nodes, or by -costs or -idle")
 	flag.StringVar(&o.profiles, "profiles", "", "with -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
 	flag.BoolVar(&o.elide, "elide", false, "set elide_list_responses on audit devices")
 	flag.BoolVar(&o.asJSON, "json", false, "print JSON instead of a table; durations are nanoseconds")
@@ -136,6 +136,8 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	switch {
 	case o.vault != "":
 		rep.Versus, err = b.measureVersus(ctx)
+	case o.before != "" && o.idle:
+		rep.IdleChanges, err = b.measureIdleBefore(ctx)
 	case o.before != "" && !o.costs:
 		rep.Changes, err = b.measureBefore(ctx)
 	case o.leases > 0:

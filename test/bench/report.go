@@ -40,6 +40,8 @@ type report struct {
 	Access  []accessTiming `json:"access,omitempty"`
 	Versus  []product      `json:"versus,omitempty"`
 	Changes []change       `json:"changes,omitempty"`
+
+	IdleChanges []change `json:"idle_changes,omitempty"`
 }
 
 // raftRow sets the server's KV writes beside what Raft, its log and the state can do at most.
@@ -55,6 +57,8 @@ type raftRow struct {
 func (r report) markdown(w io.Writer) {
 	fmt.Fprintf(w, "%s, %d cores, all processes on this machine. The disk completes %.0f fsyncs per second (4 KiB each, one writer).\n", r.Go, r.Cores, r.SyncsPerS)
 	switch {
+	case len(r.IdleChanges) > 0:
+		r.idleChanges(w)
 	case len(r.Changes) > 0:
 		r.changes(w)
 		return
