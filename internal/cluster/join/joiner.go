@@ -409,6 +409,7 @@ func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome 
 // AskForVote asks the leader to promote this node, for up to ten minutes. Only the leader knows whether it is a
 // voter: the node's own Raft configuration is stale while it catches up.
 func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
+	var pause time.Duration
 	err := wait.Until(ctx, 10*time.Minute, func() (bool, error) {
 		l, ok := m.Leader()
 		if !ok || m.Barrier.Sealed() {
@@ -425,8 +426,12 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 			return false, nil
 		}
 
-		_, err := membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
-		return err == nil, nil
+		if _, err := membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{}); err != nil { // the leader logs each refusal
+			pause = timing.NextBackoff(pause, 20*time.Millisecond, 5*time.Second)
+			timing.Sleep(ctx, pause)
+			return false, nil
+		}
+		return true, nil
 	})
 	if err != nil && ctx.Err() == nil {
 		j.config.Logger.Error("this node has not been promoted to voter; restart it to try again", "error", err)

@@ -142,6 +142,11 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 		return nil, err
 	}
 
+	// The node repeats its answer after this refusal, so Verify must not have used up the challenge.
+	if err := checkAdmission(ctx, m, answer.NodeID); err != nil {
+		return nil, err
+	}
+
 	ca, trust, err := loadIssuingCA(ctx, m)
 	if err != nil {
 		return nil, err
@@ -149,10 +154,6 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	welcome, err := c.Verify(answer, ca, trust)
 	if err != nil {
 		return nil, a.refuseAnswer(err)
-	}
-
-	if err := checkAdmission(ctx, m, answer.NodeID); err != nil {
-		return nil, err
 	}
 
 	// A voter that rejoins has lost its disk, and the writes that it acknowledged. Its old vote could elect a node

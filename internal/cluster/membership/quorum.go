@@ -13,8 +13,17 @@ import (
 // Raft uses a new list of voters before it commits it. If most of them cannot write, the change can be neither committed nor
 // undone. So every member makes a write first.
 
+// errDisputed keeps a change of voters from deciding between two histories. A new voter would repeat the leader's data,
+// and a removal could turn the other history into a minority's.
+var errDisputed = engine.Errorf(engine.Unavailable, "no node can join or leave while the voters have different histories, "+
+	"and no majority has decided: run \"vault operator doctor\", and see docs/operations/data-mismatch.md")
+
 // checkRemoval returns an error if the cluster cannot do without the vote of id.
 func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
+	if m.Store.IsHistoryDisputed() {
+		return errDisputed
+	}
+
 	remaining := votersWithout(m, id)
 	unfit := map[string]string{}
 	leaver, _ := m.FindMember(id)
@@ -53,11 +62,28 @@ func findUnfit(states map[string]member.PeerState, voters []string, leaver strin
 
 // checkAdmission returns an error unless the other voters can commit without id, which joins or has lost its disk.
 func checkAdmission(ctx context.Context, m *member.Member, id string) error {
+	if m.Store.IsHistoryDisputed() {
+		return errDisputed
+	}
 	return requireQuorum(ctx, m, votersWithout(m, id), nil, fmt.Sprintf("too few voters can write, so %q cannot join", id))
 }
 
-// checkPromotion returns an error unless id and most of the future voters can write.
+// checkPromotion returns an error unless id has no storage fault, and it and most of the future voters can write.
 func checkPromotion(ctx context.Context, m *member.Member, id string) error {
+	if m.Store.IsHistoryDisputed() {
+		return errDisputed
+	}
+
+	// A test write succeeds on a full disk, because the log has a reserve.
+	candidate, _ := m.FindMember(id)
+	state, err := m.FetchPeerState(ctx, candidate.Address)
+	if err != nil {
+		return fmt.Errorf("%q cannot become a voter yet, because it does not respond: %w", id, err)
+	}
+	if state.Fault.IsStorage() {
+		return fmt.Errorf("%q cannot become a voter yet: %w", id, state.Fault)
+	}
+
 	voters := append(votersWithout(m, id), id)
 	areEnough := func(wrote []string) bool { return slices.Contains(wrote, id) && isMajority(wrote, voters, nil) }
 

@@ -22,6 +22,7 @@ type census struct {
 
 func (c census) isOutvoted() bool    { return 2*c.rivals > c.voters }
 func (c census) mayBeOutvoted() bool { return 2*(c.rivals+c.unknown) > c.voters }
+func (c census) isUndecided() bool   { return c.rivals > 0 && c.mayBeOutvoted() }
 
 func (t *transport) takeCensus(term uint64) (c census) {
 	var forks []timeline
@@ -98,10 +99,11 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 		return false
 	}
 
-	_, isRival := f.rivalHistory()
 	c := t.takeCensus(term)
-	isDisputed := isRival || c.rivals > 0
-	return isDisputed && c.mayBeOutvoted()
+	if _, isRival := f.rivalHistory(); isRival { // it may not be a voter
+		return c.mayBeOutvoted()
+	}
+	return c.isUndecided()
 }
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
@@ -130,3 +132,6 @@ func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, 
 
 // Outvoted reports whether most voters share another history than this leader's. It must then let them elect one of their own.
 func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).isOutvoted() }
+
+// Undecided reports whether a voter has another history than this leader's, which most voters may share.
+func (n *Node) Undecided() bool { return n.transport.takeCensus(n.CurrentTerm()).isUndecided() }

@@ -46,6 +46,9 @@ func (s *Store) FollowerFault(id string) *health.Fault {
 	return report.Unwritable
 }
 
+// IsHistoryDisputed reports whether a voter has another history than this leader's, which most voters may share.
+func (s *Store) IsHistoryDisputed() bool { return s.raft.Undecided() }
+
 // TestMembers has every member append an empty entry to its log, which nodes of all releases do with a synced write.
 // It returns the members that have done so, as soon as they are enough, or after a few seconds. This node must lead.
 func (s *Store) TestMembers(ctx context.Context, areEnough func(ids []string) bool) (ids []string, err error) {

@@ -125,6 +125,14 @@ func (v *Volume) Fill() {
 	}
 }
 
+// FillExcept is Fill, but leaves about this many bytes free.
+func (v *Volume) FillExcept(free int64) {
+	v.Fill()
+	info, err := os.Stat(v.filler())
+	v.must(err)
+	v.must(os.Truncate(v.filler(), info.Size()-free))
+}
+
 // Free ends Fill.
 func (v *Volume) Free() { v.must(os.Remove(v.filler())) }
 

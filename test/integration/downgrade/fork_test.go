@@ -4,9 +4,11 @@ package downgrade_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
@@ -17,44 +19,97 @@ import (
 // A member of c61b628d does not confirm its leader's timeline, so its hash must give that leader the majority.
 func TestOldMembersHashDecidesAFork(t *testing.T) {
 	t.Parallel()
-	binary := former.Release(t, "c61b628d")
-	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Wrap: func(i int, command []string) []string {
+	c := startForked(t, "c61b628d")
+
+	poll.Until(t, "the forked node has given up its data", func() bool { return c.hasSavedCopy(c.forked) })
+}
+
+// A member of b1d21557 shows nobody whose history it has. Any change of the voters would decide in its place.
+func TestVotersStayWhileAForkIsUndecided(t *testing.T) {
+	t.Parallel()
+	c := startForked(t, "b1d21557")
+	client, err := c.leader.Client(c.Keys.Root)
+	c.must(err)
+	poll.Until(t, "the leader knows of the fork", func() bool {
+		report, _ := client.Logical().Read("sys/doctor")
+		return report != nil && strings.Contains(fmt.Sprint(report.Data), "data_mismatch")
+	})
+
+	wantRefusal := func(change string, err error) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), "data-mismatch.md") {
+			t.Errorf("%s: got %v, want a refusal that names the runbook", change, err)
+		}
+	}
+	_, err = client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": c.forked.Name})
+	wantRefusal("remove the forked node", err)
+	wantRefusal("join", c.Unseal(t.Context(), c.spare))
+
+	if c.hasSavedCopy(c.forked) {
+		t.Error("the forked node has given up its data")
+	}
+}
+
+// forkedCluster has three voters: the leader, a sealed one of an earlier release with the same history, and a forked one.
+type forkedCluster struct {
+	*cluster.Cluster
+	t              *testing.T
+	leader, forked *cluster.Node
+	spare          *cluster.Node // it runs, but has not joined
+}
+
+func startForked(t *testing.T, release string) *forkedCluster {
+	binary := former.Release(t, release)
+	c := &forkedCluster{t: t}
+	c.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 4, Wrap: func(i int, command []string) []string {
 		if i == 1 {
 			command[0] = binary
 		}
 		return command
 	}})
-	must := func(errs ...error) {
-		t.Helper()
-		if err := errors.Join(errs...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(c.Ready(t.Context()), c.AwaitVoters(t.Context(), 3))
-	leader, old, forked := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	c.leader, c.forked, c.spare = c.Nodes[0], c.Nodes[2], c.Nodes[3]
+	old := c.Nodes[1]
 
-	// The old member stays sealed, so that it does not lead.
-	restartAndWrite := func(partner *cluster.Node) {
-		must(leader.Restart(t.Context()), partner.Restart(t.Context()), c.Unseal(t.Context(), leader))
-		client, err := leader.Client(c.Keys.Root)
-		must(err)
-		poll.Within(t, poll.Timeout, func() error { return client.Sys().PutPolicy(partner.Name, "# empty") })
+	_, err := c.Init(t.Context(), 1, 1)
+	c.must(err)
+	for _, n := range c.Nodes[:3] {
+		c.must(c.Unseal(t.Context(), n))
 	}
+	c.must(c.AwaitVoters(t.Context(), 3))
 
 	old.Kill()
-	leader.Kill()
+	c.leader.Kill()
 	image := filepath.Join(t.TempDir(), "image")
-	must(exec.Command("cp", "-a", leader.Data, image).Run())
-	restartAndWrite(forked)
-	must(forked.Terminate())
+	c.must(exec.Command("cp", "-a", c.leader.Data, image).Run())
+	c.restartAndWrite(c.forked)
+	c.must(c.forked.Terminate())
 
-	leader.Kill()
-	must(os.RemoveAll(leader.Data), os.Rename(image, leader.Data))
-	restartAndWrite(old)
+	c.leader.Kill()
+	c.must(os.RemoveAll(c.leader.Data), os.Rename(image, c.leader.Data))
+	c.restartAndWrite(old)
 
-	must(forked.Restart(t.Context()))
-	poll.Until(t, "the forked node has given up its data", func() bool {
-		copies, _ := filepath.Glob(filepath.Join(forked.Data, "raft", "mismatch-*")) // the pattern is valid
-		return len(copies) > 0
-	})
+	c.must(c.forked.Restart(t.Context()))
+	return c
+}
+
+// restartAndWrite leaves the partner sealed, so that it does not lead.
+func (c *forkedCluster) restartAndWrite(partner *cluster.Node) {
+	ctx := c.t.Context()
+	c.must(c.leader.Restart(ctx), partner.Restart(ctx), c.Unseal(ctx, c.leader))
+
+	client, err := c.leader.Client(c.Keys.Root)
+	c.must(err)
+	poll.Within(c.t, poll.Timeout, func() error { return client.Sys().PutPolicy(partner.Name, "# empty") })
+}
+
+func (c *forkedCluster) hasSavedCopy(n *cluster.Node) bool {
+	copies, _ := filepath.Glob(filepath.Join(n.Data, "raft", "mismatch-*")) // the pattern is valid
+	return len(copies) > 0
+}
+
+func (c *forkedCluster) must(errs ...error) {
+	c.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		c.t.Fatal(err)
+	}
 }

@@ -115,6 +115,25 @@ func TestDeadVoterIsRemovedBesideAFullDisk(t *testing.T) {
 	s.want(active, "GET", "secret/a", "", 200, `"k":"v"`)
 }
 
+// As the second of two voters, it would block every large write.
+func TestNodeWithAFullDiskGetsNoVote(t *testing.T) {
+	s := newSite(t, 2, "")
+	active, joiner := s.Nodes[0], s.Nodes[1]
+	s.want(active, "PUT", "sys/storage/raft/remove-peer", `{"server_id":"vault-1"}`, 204, "")
+	joiner.Kill()
+	s.must(os.RemoveAll(joiner.Data))
+	s.must(os.Mkdir(joiner.Data, 0o700))
+	s.must(joiner.Restart(t.Context()))
+	s.volumes[joiner].FillExcept(36 << 20)
+
+	s.must(s.Unseal(t.Context(), joiner))
+	poll.Until(t, "the promotion is refused", func() bool { return strings.Contains(active.Tail(), "cannot become a voter yet: a disk is full") })
+	s.want(active, "PUT", "secret/b", largeSecret, 204, "")
+
+	s.volumes[joiner].Free()
+	s.must(s.AwaitVoters(t.Context(), 2))
+}
+
 // majorities are the ways to break most nodes: those from the index first to last.
 var majorities = map[string]struct{ nodes, first, last int }{
 	"single server":      {1, 0, 0},
