@@ -445,8 +445,8 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # Restarts a server that fails the probe. With the default path, a server fails the probe while it is sealed, or can neither write nor
-  # forward. To prevent those restarts, append &sealedcode=204&uninitcode=204 to the path.
+  # Restarts a server that fails the probe. With the default path, a server fails the probe while it is sealed, or the cluster has no
+  # active node. To prevent those restarts, append &sealedcode=204&uninitcode=204&haunhealthycode=204 to the path.
   livenessProbe:
     enabled: false
     # A command to run instead of the HTTP request.

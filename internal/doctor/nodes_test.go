@@ -109,3 +109,11 @@ func TestOutageNamesThePodAndItsVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestRunningMajorityNeedsNoQuorumRecovery(t *testing.T) {
+	outage := health.Outage{Reason: health.NoActiveNode, LeadsWithoutQuorum: true}
+	fix := Outage{Outage: outage}.Report(time.Now()).Check(Nodes).Findings[0].Fix
+	if !strings.Contains(fix, volumeRunbook) || strings.Contains(fix, "if most are lost") {
+		t.Errorf("the fix is:\n%s", fix)
+	}
+}

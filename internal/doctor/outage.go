@@ -58,6 +58,11 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "data_mismatch", adviseForked, "There is no active node, because the running nodes have different histories")
 	case hasNoLeader && o.hasFault(health.DiskFull):
 		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
+	case hasNoLeader && o.LeadsWithoutQuorum:
+		nodes.add(Critical, "no_leader",
+			"# Do not recover the quorum. If this finding remains, check each node's volume: "+volumeRunbook+"\n"+
+				rerun+"  # in 15 seconds, because a node that has just started may still be catching up",
+			"There is no active node, because most nodes are running, but too few of them store writes")
 	case hasNoLeader:
 		nodes.add(Critical, "no_leader",
 			"vault status -address=<OTHER_NODE>  # start each node that is down; if most are lost: docs/operations/nodes.md\n"+

@@ -22,6 +22,9 @@ type Outage struct {
 	Reason Reason  `json:"reason"`
 	Faults []Fault `json:"faults,omitempty"` // public ones, of any member
 
+	// LeadsWithoutQuorum means that most voters respond to this node, but do not store its entries.
+	LeadsWithoutQuorum bool `json:"leads_without_quorum,omitempty"`
+
 	// These let a client print commands for the nodes in Faults.
 	Namespace string            `json:"kubernetes_namespace,omitempty"`
 	Addresses map[string]string `json:"cluster_addresses,omitempty"` // by node ID

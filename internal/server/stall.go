@@ -10,7 +10,7 @@ import (
 // abandonGrace is how long a server on a stalled volume may take to close its ports, and to update its pod's labels.
 const abandonGrace = time.Second
 
-var errAbandoned = errors.New("the data volume is stalled, so the server has stopped without closing its files; " +
+var errAbandoned = errors.New("the data volume takes no writes, so the server has stopped without closing its files; " +
 	"no acknowledged write is lost. See docs/operations/nodes.md#a-volume-is-stalled-or-read-only")
 
 // run is openAndServe, but does not wait for a shutdown on a stalled volume. Any of its steps can hang there, even a line in the log.

@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
@@ -14,7 +15,7 @@ import (
 type Health struct {
 	Fault       *health.Fault // nil on a healthy node
 	Active      bool          // it leads, is unsealed, and can commit
-	Forwards    bool          // another node leads
+	HasLeader   bool          // some node leads, and can commit; this one need not be active yet, as during a restore
 	Unavailable bool          // it can neither write nor forward, so clients must go elsewhere
 }
 
@@ -26,11 +27,16 @@ func (n *Node) Health() Health {
 		return h
 	}
 
-	leaderID, _, hasLeader := m.Store.Leader()
+	canForward := n.canForward(m)
 	h.Active = n.isActive(m)
-	h.Forwards = hasLeader && leaderID != n.config.NodeID && !n.polledState(leaderID).LeadsWithoutQuorum
-	h.Unavailable = !m.Store.CanWrite() && !h.Forwards
+	h.HasLeader = h.Active || canForward || m.Store.Leads()
+	h.Unavailable = !m.Store.CanWrite() && !canForward
 	return h
+}
+
+func (n *Node) canForward(m *member.Member) bool {
+	leaderID, _, hasLeader := m.Store.Leader()
+	return hasLeader && leaderID != n.config.NodeID && !n.polledState(leaderID).LeadsWithoutQuorum
 }
 
 // isActive asks the store too, because the Session outlives a step-down: Raft writes to disk before it announces one.
@@ -63,6 +69,7 @@ func (n *Node) Outage(reason health.Reason, seen ...*health.Fault) health.Outage
 		return o
 	}
 
+	o.LeadsWithoutQuorum = m.LeadsWithoutQuorum()
 	o.Addresses = map[string]string{}
 	for _, s := range m.Store.Servers() {
 		fault := n.knownFault(m, s.ID)
@@ -126,15 +133,24 @@ func (n *Node) polledState(id string) member.PeerState {
 // watchHealth publishes the node's condition, and asks the other members for their faults while this one cannot serve.
 // It neither reads nor logs, so it continues if the node's loop waits for a disk.
 func (n *Node) watchHealth(ctx context.Context) {
+	var previous raftstore.Stats
 	for timing.Sleep(ctx, clocktick.Until(faultCheckInterval)) {
 		n.notifyWatchers()
+		m := n.Member()
+		if m == nil {
+			continue
+		}
 
-		h := n.Health()
-		isWorkingStandby := h.Forwards && n.Member().Store.CanWrite()
-		if h.Active || isWorkingStandby {
+		// This is all that a standby sees of a leader whose other followers cannot write.
+		stats := m.Store.Stats()
+		isStuck := stats.CommitIndex == previous.CommitIndex && stats.CommitIndex < previous.LastIndex
+		previous = stats
+
+		isWorkingStandby := n.canForward(m) && m.Store.CanWrite() && !isStuck
+		if n.isActive(m) || isWorkingStandby {
 			n.peerStates.Store(nil)
 		} else {
-			n.peerStates.Store(new(n.Member().FetchPeerStates(ctx)))
+			n.peerStates.Store(new(m.FetchPeerStates(ctx)))
 		}
 	}
 }

@@ -187,14 +187,26 @@ func (step shutdownStep) serve(ctx context.Context, _ rpc.Request[rpc.None]) (rp
 	return rpc.None{}, nil
 }
 
-// AwaitStall tests the disk during a shutdown that takes long. It returns true once a write hangs, and false when ctx is done.
+// AwaitStall tests the disk during a shutdown that takes long. It returns true once the shutdown waits for the disk, and false when
+// ctx is done.
 func (n *Node) AwaitStall(ctx context.Context) bool {
+	const unwritableLimit = 3 // checks; Close usually needs none
+
+	unwritable := 0
 	for timing.Sleep(ctx, time.Second) {
 		m := n.Member()
 		if m == nil {
 			continue
 		}
 		if hangs := m.Store.Probe(ctx, time.Now()); hangs {
+			return true
+		}
+
+		// Close waits for goroutines that may wait for the log, which retries some writes forever.
+		if isClosing := n.ctx.Err() != nil; isClosing && !m.Store.CanWrite() {
+			unwritable++
+		}
+		if unwritable == unwritableLimit {
 			return true
 		}
 	}

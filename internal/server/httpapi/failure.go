@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/health"
@@ -46,6 +47,9 @@ func (h *Handler) respondError(w http.ResponseWriter, id string, err error) {
 	}
 	if outage, found := h.findOutage(err); found {
 		outage.AddTo(w.Header())
+		if outage.Reason == health.NotAudited { // the audit file may be on such a volume
+			text = appendFaults(text, slices.DeleteFunc(outage.Faults, func(f health.Fault) bool { return !f.IsVolumeDown() }))
+		}
 	}
 	writeErrors(w, code, text)
 }

@@ -83,7 +83,7 @@ func findHealthState(st node.State, removed, locked bool, q url.Values) healthSt
 		return healthState{"uninitcode", http.StatusNotImplemented}
 	case st.Sealed, locked, st.Unavailable: // a restart cures none of them, so a probe that spares a sealed node spares all
 		return healthState{"sealedcode", http.StatusServiceUnavailable}
-	case !st.Active && !st.Forwards:
+	case !st.HasLeader:
 		return healthState{"haunhealthycode", 474}
 	case !st.Active && !isSet("standbyok") && !isSet("perfstandbyok"):
 		return healthState{"standbycode", http.StatusTooManyRequests}
@@ -138,7 +138,7 @@ func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 		out.Removed = &removed
 	}
 	if st.Initialized && !st.Sealed && !st.Active {
-		out.Connected = new(st.Forwards)
+		out.Connected = new(st.HasLeader)
 	}
 	if st.Fault != nil {
 		out.Fault = new(st.Fault.Public())
@@ -157,8 +157,7 @@ func (h *Handler) serveLeader(w http.ResponseWriter, r *http.Request) {
 	}
 	st := h.node.State()
 	out := sys.Leader{HA: st.HA, Self: st.Active, CommittedIndex: st.CommittedIndex, AppliedIndex: st.AppliedIndex}
-	hasActiveNode := st.Active || st.Forwards
-	if l, ok := h.node.Member().Leader(); ok && hasActiveNode && !st.Sealed {
+	if l, ok := h.node.Member().Leader(); ok && st.HasLeader && !st.Sealed {
 		out.APIAddr = l.APIAddr
 		if l.ClusterAddr != "" {
 			out.ClusterAddr = "https://" + l.ClusterAddr

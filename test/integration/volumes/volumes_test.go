@@ -185,6 +185,16 @@ func (s *site) wantUnavailable(n *cluster.Node) {
 	}
 }
 
+func TestHealthyStandbyNoticesThatMostCannotWrite(t *testing.T) {
+	s := newSite(t, 5, "")
+	for _, n := range s.Nodes[2:] {
+		s.volumes[n].Abort()
+	}
+
+	s.await(s.Nodes[0], "PUT", "secret/b", `{"k":"v"}`, 503, health.DiskReadOnly.Problem())
+	s.await(s.Nodes[1], "GET", "sys/health?standbyok=true", "", 474, "")
+}
+
 func TestFullVolumes(t *testing.T) {
 	t.Parallel()
 	for name, c := range majorities {
@@ -232,6 +242,31 @@ func TestLogsOnTheSameVolume(t *testing.T) {
 			})
 		}
 	})
+}
+
+func TestAuditFailureNamesTheVolume(t *testing.T) {
+	s := newSite(t, 1, allOnOneVolume)
+	n := s.Nodes[0]
+	s.volumes[n].Abort()
+
+	if got := s.call(n, "GET", "secret/a", ""); !strings.Contains(got.body, describe(n, health.DiskReadOnly)) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestSIGTERMWhileTheLogRetries(t *testing.T) {
+	s := newSite(t, 1, "")
+	n := s.Nodes[0]
+	s.must(n.Restart(t.Context()))
+	s.must(s.Unseal(t.Context(), n))
+	s.await(n, "GET", "sys/health", "", 200, "")
+	s.volumes[n].Abort()
+	s.call(n, "PUT", "secret/b", `{"k":"v"}`)
+	poll.Until(t, "the log retries", func() bool { return strings.Contains(n.Tail(), "waiting until the log is writable") })
+	time.Sleep(6 * time.Second) // the first check of the files then waits for the log, and nothing shows that
+
+	s.must(syscall.Kill(n.PID(), syscall.SIGTERM))
+	poll.Until(t, "the server has exited", func() bool { return !n.Running() })
 }
 
 func TestSIGTERMOnAFrozenVolume(t *testing.T) {
