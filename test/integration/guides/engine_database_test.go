@@ -5,6 +5,7 @@ package guides_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/mysqltest"
@@ -19,11 +20,16 @@ func databaseGuideInstall(t *testing.T) {
 	mysqltest.New(t).Stop(t)
 	installPackage(t, "redis-tools", "redis-cli")
 	pluginGuideBuild(t, "sampledb")
+	kubeInstall(t)
 }
 
 // databaseGuideSetup starts each database when the page reaches it. The sections generate similar usernames,
 // so each section's credentials are checked before the next section runs.
 func databaseGuideSetup(t *testing.T, s *session) {
+	kubeStartOperator(t, s, "--operator-namespace=default", "--server-tls-secret=unused/unused") // the proxy has no TLS
+	s.run(t, kubeCreateAppsRole+"\nkubectl create namespace shop\nkubectl create deployment web -n shop --image=web")
+	s.run(t, "kubectl get serviceaccount default -n shop || kubectl create serviceaccount default -n shop")
+
 	checkSection := postgresGuideSetup(t, s)
 	s.before["MySQL and MariaDB"] = func() {
 		checkSection()
@@ -57,7 +63,16 @@ func postgresGuideStart(t *testing.T, s *session) *pgtest.Cluster {
 
 func postgresGuideSetup(t *testing.T, s *session) (checkSection func()) {
 	pg := postgresGuideStart(t, s)
-	s.before["Revoke dynamic users"] = func() { check(t, pg.Login(engineCredentials(t, s, "v-"))) }
+	s.save(t, "ca.pem", readFile(t, filepath.Join(s.tlsDir, "tls.crt")))
+	s.before["Revoke dynamic users"] = func() {
+		check(t, pg.Login(engineCredentials(t, s, "v-")))
+
+		secret := func(key string) string {
+			return strings.TrimSpace(s.run(t, "kubectl get secret db-user -n shop -o jsonpath={.data."+key+"} | base64 -d; echo"))
+		}
+		check(t, pg.Login(secret("username"), secret("password")))
+		s.run(t, "kubectl delete vaultdynamicsecret db-user -n shop") // or the operator would replace the revoked user
+	}
 	s.before["Rotate the password of an existing user"] = func() {
 		poll.Until(t, "the dynamic user is dropped", func() bool {
 			return len(pg.Query(t, "SELECT rolname FROM pg_roles WHERE rolname LIKE 'v-%'")) == 0

@@ -22,6 +22,10 @@ const pkiGuideCASection = "Create a root and an intermediate CA"
 func pkiGuideSetup(t *testing.T, s *session) {
 	s.save(t, "ca.pem", readFile(t, filepath.Join(s.tlsDir, "tls.crt")))
 	s.save(t, "/etc/letsencrypt/cli.ini", "work-dir = /run/letsencrypt\n") // The default, in /var/lib, is outside the sandbox.
+	s.before["Revoke a certificate"] = func() {
+		s.run(t, `test -z "$(find key.pem issued.json -perm /077)"`)
+		s.run(t, "openssl storeutl -noout -certs chain.pem | grep -x 'Total found: 2'")
+	}
 	s.before["Enable ACME"] = func() { s.transcript = "" }
 	s.before["Get a certificate"] = func() {
 		if strings.Count(s.transcript, "  * ") != 1 || !strings.Contains(s.transcript, "loopback") {
