@@ -35,6 +35,9 @@ func TestNoSessionStartsDuringRestore(t *testing.T) {
 		if n.Session() != nil {
 			return errors.New("a Session is running during the restore")
 		}
+		if n.Health() != (Health{HasLeader: true}) {
+			return errors.New("the node is not a healthy leader, so a liveness probe would restart it")
+		}
 		return nil
 	}
 
