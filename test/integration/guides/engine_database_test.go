@@ -28,7 +28,6 @@ func databaseGuideInstall(t *testing.T) {
 func databaseGuideSetup(t *testing.T, s *session) {
 	kubeStartOperator(t, s, "--operator-namespace=default", "--server-tls-secret=unused/unused") // the proxy has no TLS
 	s.run(t, kubeCreateAppsRole+"\nkubectl create namespace shop\nkubectl create deployment web -n shop --image=web")
-	s.run(t, "kubectl get serviceaccount default -n shop || kubectl create serviceaccount default -n shop")
 
 	checkSection := postgresGuideSetup(t, s)
 	s.before["MySQL and MariaDB"] = func() {
