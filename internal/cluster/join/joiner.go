@@ -7,6 +7,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -410,6 +411,7 @@ func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome 
 // voter: the node's own Raft configuration is stale while it catches up.
 func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 	var pause time.Duration
+	var refusal error
 	err := wait.Until(ctx, 10*time.Minute, func() (bool, error) {
 		l, ok := m.Leader()
 		if !ok || m.Barrier.Sealed() {
@@ -426,7 +428,8 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 			return false, nil
 		}
 
-		if _, err := membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{}); err != nil { // the leader logs each refusal
+		_, refusal = membership.VoteRoute.Call(ctx, m, l.ClusterAddr, rpc.None{})
+		if refusal != nil { // the leader logs each one
 			pause = timing.NextBackoff(pause, 20*time.Millisecond, 5*time.Second)
 			timing.Sleep(ctx, pause)
 			return false, nil
@@ -434,6 +437,6 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		return true, nil
 	})
 	if err != nil && ctx.Err() == nil {
-		j.config.Logger.Error("this node has not been promoted to voter; restart it to try again", "error", err)
+		j.config.Logger.Error("this node has not been promoted to voter; run 'vault operator doctor'", "error", cmp.Or(refusal, err))
 	}
 }

@@ -121,6 +121,10 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	}
 
 	if l.Self {
+		if m.Store.IsHistoryDisputed() { // its successor may run an earlier release, which would remove this node
+			return errDisputed
+		}
+
 		err := m.HandOver(ctx, member.CanServe)
 		if errors.Is(err, member.ErrNobodyElse) { // a sealed node can remove this one; left alone, it would have no quorum
 			err = m.HandOver(ctx, member.CanLead)

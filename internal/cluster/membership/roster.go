@@ -90,7 +90,8 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	}
 
 	if id == r.id {
-		if m.Store.Verdict().Disputed() { // a refusal after the transfer would still change the data that clients see
+		// A refusal after the transfer would still change the data that clients see, and an earlier release refuses nothing.
+		if m.Store.Verdict().Disputed() || m.Store.IsHistoryDisputed() {
 			if err := r.checkRemoval(ctx, m, id); err != nil {
 				return err
 			}

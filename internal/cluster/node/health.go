@@ -28,8 +28,9 @@ func (n *Node) Health() Health {
 	}
 
 	canForward := n.canForward(m)
+	canBecomeActive := m.Term() != 0 && canServe(m) && m.Store.Leads()
 	h.Active = n.isActive(m)
-	h.HasLeader = h.Active || canForward || m.Store.Leads()
+	h.HasLeader = h.Active || canBecomeActive || canForward
 	h.Unavailable = !m.Store.CanWrite() && !canForward
 	return h
 }

@@ -22,7 +22,6 @@ type census struct {
 
 func (c census) isOutvoted() bool    { return 2*c.rivals > c.voters }
 func (c census) mayBeOutvoted() bool { return 2*(c.rivals+c.unknown) > c.voters }
-func (c census) isUndecided() bool   { return c.rivals > 0 && c.mayBeOutvoted() }
 
 func (t *transport) takeCensus(term uint64) (c census) {
 	var forks []timeline
@@ -99,11 +98,10 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 		return false
 	}
 
+	_, isRival := f.rivalHistory()
 	c := t.takeCensus(term)
-	if _, isRival := f.rivalHistory(); isRival { // it may not be a voter
-		return c.mayBeOutvoted()
-	}
-	return c.isUndecided()
+	isDisputed := isRival || c.rivals > 0
+	return isDisputed && c.mayBeOutvoted()
 }
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
@@ -133,5 +131,14 @@ func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, 
 // Outvoted reports whether most voters share another history than this leader's. It must then let them elect one of their own.
 func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).isOutvoted() }
 
-// Undecided reports whether a voter has another history than this leader's, which most voters may share.
-func (n *Node) Undecided() bool { return n.transport.takeCensus(n.CurrentTerm()).isUndecided() }
+// Undecided reports whether a voter last reported another history than this leader's, which most voters may share.
+func (n *Node) Undecided() bool {
+	t := n.transport
+	return slices.ContainsFunc(votersOf(t.inbox.raft), t.wasRival) && t.takeCensus(n.CurrentTerm()).mayBeOutvoted()
+}
+
+func (t *transport) wasRival(id raft.ServerID) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.followers[id].wasRival
+}

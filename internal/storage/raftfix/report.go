@@ -36,6 +36,7 @@ type follower struct {
 	isForked       bool // its timeline contradicts this node's
 	hasSameHistory bool // it has confirmed this node's whole timeline; a pipeline sends only the end
 	hash           hashResult
+	wasRival       bool // in its last report, which may be from an earlier term
 
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
@@ -72,6 +73,7 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
 		f.isForked = f.report.NeedsState && len(resp.ID) == 0 // unlike Raft, inbox.rejectFork sets no ID
+		_, f.wasRival = f.rivalHistory()
 		f.heard = time.Now()
 
 		if resp.Success {
@@ -103,7 +105,7 @@ func (t *transport) updateFollower(id raft.ServerID, term uint64, update func(*f
 		return
 	}
 	if f.term < term {
-		f = follower{term: term}
+		f = follower{term: term, wasRival: f.wasRival}
 	}
 	update(&f)
 	t.followers[id] = f

@@ -3,6 +3,7 @@
 package downgrade_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -41,8 +42,24 @@ func TestVotersStayWhileAForkIsUndecided(t *testing.T) {
 			t.Errorf("%s: got %v, want a refusal that names the runbook", change, err)
 		}
 	}
-	_, err = client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": c.forked.Name})
-	wantRefusal("remove the forked node", err)
+	remove := func(n *cluster.Node) error {
+		_, err := client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": n.Name})
+		return err
+	}
+	wantRefusal("remove the forked node", remove(c.forked))
+	wantRefusal("remove the leader", remove(c.leader))
+
+	// In the next term, the leader has not heard from the forked node.
+	c.forked.Kill()
+	c.must(c.old.Pause())
+	poll.Until(t, "the leader has stepped down", func() bool {
+		log, err := os.ReadFile(c.leader.Log())
+		c.must(err)
+		return bytes.LastIndex(log, []byte("no longer active")) > bytes.LastIndex(log, []byte("this node is active"))
+	})
+	c.must(c.old.Resume())
+	_, err = c.Leader(t.Context())
+	c.must(err)
 	wantRefusal("join", c.Unseal(t.Context(), c.spare))
 
 	if c.hasSavedCopy(c.forked) {
@@ -53,9 +70,9 @@ func TestVotersStayWhileAForkIsUndecided(t *testing.T) {
 // forkedCluster has three voters: the leader, a sealed one of an earlier release with the same history, and a forked one.
 type forkedCluster struct {
 	*cluster.Cluster
-	t              *testing.T
-	leader, forked *cluster.Node
-	spare          *cluster.Node // it runs, but has not joined
+	t                   *testing.T
+	leader, old, forked *cluster.Node
+	spare               *cluster.Node // it runs, but has not joined
 }
 
 func startForked(t *testing.T, release string) *forkedCluster {
@@ -67,8 +84,7 @@ func startForked(t *testing.T, release string) *forkedCluster {
 		}
 		return command
 	}})
-	c.leader, c.forked, c.spare = c.Nodes[0], c.Nodes[2], c.Nodes[3]
-	old := c.Nodes[1]
+	c.leader, c.old, c.forked, c.spare = c.Nodes[0], c.Nodes[1], c.Nodes[2], c.Nodes[3]
 
 	_, err := c.Init(t.Context(), 1, 1)
 	c.must(err)
@@ -77,7 +93,7 @@ func startForked(t *testing.T, release string) *forkedCluster {
 	}
 	c.must(c.AwaitVoters(t.Context(), 3))
 
-	old.Kill()
+	c.old.Kill()
 	c.leader.Kill()
 	image := filepath.Join(t.TempDir(), "image")
 	c.must(exec.Command("cp", "-a", c.leader.Data, image).Run())
@@ -86,7 +102,7 @@ func startForked(t *testing.T, release string) *forkedCluster {
 
 	c.leader.Kill()
 	c.must(os.RemoveAll(c.leader.Data), os.Rename(image, c.leader.Data))
-	c.restartAndWrite(old)
+	c.restartAndWrite(c.old)
 
 	c.must(c.forked.Restart(t.Context()))
 	return c
