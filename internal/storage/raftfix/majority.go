@@ -99,9 +99,17 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 	}
 
 	_, isRival := f.rivalHistory()
-	c := t.takeCensus(term)
-	isDisputed := isRival || c.rivals > 0
-	return isDisputed && c.mayBeOutvoted()
+	isDisputed := isRival || t.hasRivalVoter()
+	return isDisputed && t.takeCensus(term).mayBeOutvoted()
+}
+
+// hasRivalVoter includes one that has not responded since an earlier term.
+func (t *transport) hasRivalVoter() bool {
+	voters := votersOf(t.inbox.raft)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(voters, func(id raft.ServerID) bool { return t.followers[id].wasRival })
 }
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
@@ -133,12 +141,5 @@ func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).
 
 // Undecided reports whether a voter last reported another history than this leader's, which most voters may share.
 func (n *Node) Undecided() bool {
-	t := n.transport
-	return slices.ContainsFunc(votersOf(t.inbox.raft), t.wasRival) && t.takeCensus(n.CurrentTerm()).mayBeOutvoted()
-}
-
-func (t *transport) wasRival(id raft.ServerID) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.followers[id].wasRival
+	return n.transport.hasRivalVoter() && n.transport.takeCensus(n.CurrentTerm()).mayBeOutvoted()
 }

@@ -80,15 +80,17 @@ func decodeMarker(entry []byte) (id string, ok bool) {
 type hasher struct {
 	worker sync.WaitGroup
 
-	mu      sync.Mutex
-	next    *hashJob
-	running bool
-	digests []Digest // newest first
+	mu         sync.Mutex
+	next       *hashJob
+	running    bool
+	digests    []Digest // newest first
+	generation int      // counts the calls of forget
 }
 
 type hashJob struct {
-	digest Digest
-	stream *stateReader
+	digest     Digest
+	stream     *stateReader
+	generation int // of the hasher, when the job was queued
 }
 
 // beginDigest starts the digest of s, whose last committed entry must be the marker.
@@ -99,7 +101,7 @@ func (h *home) beginDigest(s *state, index uint64, marker string) error {
 		return err
 	}
 
-	h.hasher.enqueue(&hashJob{Digest{Index: index, Marker: marker}, stream}, h.logger)
+	h.hasher.enqueue(&hashJob{digest: Digest{Index: index, Marker: marker}, stream: stream}, h.logger)
 	return nil
 }
 
@@ -110,6 +112,7 @@ func (h *hasher) enqueue(job *hashJob, logger hclog.Logger) {
 	if h.next != nil {
 		_ = h.next.stream.Close() // nothing was read from it
 	}
+	job.generation = h.generation
 	h.next = job
 
 	if !h.running {
@@ -130,7 +133,7 @@ func (h *hasher) run(logger hclog.Logger) {
 		}
 
 		job.digest.Hash = hash
-		h.record(job.digest)
+		h.record(job)
 	}
 }
 
@@ -145,11 +148,24 @@ func (h *hasher) take() *hashJob {
 	return job
 }
 
-func (h *hasher) record(d Digest) {
+func (h *hasher) record(job *hashJob) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.digests = slices.Insert(h.digests, 0, d)
+	if job.generation != h.generation {
+		return
+	}
+
+	h.digests = slices.Insert(h.digests, 0, job.digest)
 	h.digests = h.digests[:min(len(h.digests), keptDigests)]
+}
+
+// forget drops the digests of a history that this node gives up, including unfinished ones. Other nodes would see a mismatch,
+// and save their data too.
+func (h *hasher) forget() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.digests = nil
+	h.generation++
 }
 
 // hashStream reads and closes stream, and returns its checksum. The stream is the same wherever Pebble keeps the

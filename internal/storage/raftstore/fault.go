@@ -166,7 +166,14 @@ type replica struct {
 
 func (r replica) Applied() uint64 { return r.fsm.applied.Load() }
 
-func (r replica) Save() error { return r.fsm.home.saveFork(r.log, r.Applied()) }
+func (r replica) Save() error {
+	if err := r.fsm.home.saveFork(r.log, r.Applied()); err != nil {
+		return err
+	}
+
+	r.fsm.home.hasher.forget()
+	return nil
+}
 
 func (r replica) Export() (io.ReadCloser, int64, error) {
 	s, err := r.fsm.home.acquire()

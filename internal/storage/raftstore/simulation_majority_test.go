@@ -210,6 +210,39 @@ func TestLaggingVoterWithAShortTimelineKeepsItsData(t *testing.T) {
 	})
 }
 
+func TestLaggingVoterKeepsItsDataWhileTheRivalIsDown(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		for range 5 {
+			s.awaitLeader(t) // writes
+		}
+		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+
+		good.upgrade(t)
+		good.stop()
+		short.upgrade(t) // its vote starts another term
+		time.Sleep(time.Minute)
+
+		wantMajorityWrite(t, short)
+	})
+}
+
+// The others would compare their data with those digests, and save copies too.
+func TestReplacedNodeForgetsItsDigests(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		short.upgrade(t)
+		good.upgrade(t)
+		s.compareHashes(t)
+		s.mustLead(t, good)
+		s.leader().store.RecordComparison(string(short.id), true)
+		time.Sleep(time.Minute)
+
+		wantMajorityWrite(t, odd)
+		if digests, _ := odd.running.Load().store.Digests(); len(digests) > 0 {
+			t.Errorf("%s still has the digests %v", odd.id, digests)
+		}
+	})
+}
+
 func wantMajorityWrite(t *testing.T, n *simNode) {
 	t.Helper()
 	if _, found := mustContents(t, n.running.Load().store)["of the majority"]; !found {
