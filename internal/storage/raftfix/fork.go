@@ -37,6 +37,8 @@ func (in *inbox) replaceFork(req raft.InstallSnapshotRequest, received Received,
 	if !resp.Success {
 		return resp, nil
 	}
+
+	in.rivals.clear() // of the history that this node has given up
 	return resp, in.rewind(req)
 }
 

@@ -42,6 +42,7 @@ type inbox struct {
 	replacing    atomic.Bool   // see replaceFork
 
 	sighting atomic.Pointer[sighting]
+	rivals   rivalSet
 }
 
 func newInbox(c Config, log *logStore, fsm *stateMachine) (*inbox, error) {
@@ -182,6 +183,8 @@ func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntries
 	if err != nil {
 		return nil, err
 	}
+
+	in.rivals.record(raft.ServerID(req.ID), true)
 
 	report := in.state.Report()
 	report.NeedsState = true

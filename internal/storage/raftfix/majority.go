@@ -3,6 +3,7 @@ package raftfix
 import (
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/raft"
 )
@@ -103,13 +104,27 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 	return isDisputed && t.takeCensus(term).mayBeOutvoted()
 }
 
-// hasRivalVoter includes one that has not responded since an earlier term.
-func (t *transport) hasRivalVoter() bool {
-	voters := votersOf(t.inbox.raft)
+// rivalSet has the nodes that last showed another history than this node's, as its leader or as its follower.
+// Unlike a census, it outlasts a term, because such a node may be down in the next.
+type rivalSet struct{ ids sync.Map }
 
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.ContainsFunc(voters, func(id raft.ServerID) bool { return t.followers[id].wasRival })
+func (s *rivalSet) record(id raft.ServerID, isRival bool) {
+	if isRival {
+		s.ids.Store(id, true)
+	} else {
+		s.ids.Delete(id)
+	}
+}
+
+func (s *rivalSet) has(id raft.ServerID) bool {
+	_, found := s.ids.Load(id)
+	return found
+}
+
+func (s *rivalSet) clear() { s.ids.Clear() }
+
+func (t *transport) hasRivalVoter() bool {
+	return slices.ContainsFunc(votersOf(t.inbox.raft), t.inbox.rivals.has)
 }
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
@@ -139,7 +154,7 @@ func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, 
 // Outvoted reports whether most voters share another history than this leader's. It must then let them elect one of their own.
 func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).isOutvoted() }
 
-// Undecided reports whether a voter last reported another history than this leader's, which most voters may share.
+// Undecided reports whether a voter last showed another history than this leader's, which most voters may share.
 func (n *Node) Undecided() bool {
 	return n.transport.hasRivalVoter() && n.transport.takeCensus(n.CurrentTerm()).mayBeOutvoted()
 }

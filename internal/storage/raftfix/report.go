@@ -36,7 +36,6 @@ type follower struct {
 	isForked       bool // its timeline contradicts this node's
 	hasSameHistory bool // it has confirmed this node's whole timeline; a pipeline sends only the end
 	hash           hashResult
-	wasRival       bool // in its last report, which may be from an earlier term
 
 	repairAt    time.Time // no state is sent before this
 	repairPause time.Duration
@@ -73,8 +72,10 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 	t.updateFollower(id, req.Term, func(f *follower) {
 		f.report = reportIn(resp)
 		f.isForked = f.report.NeedsState && len(resp.ID) == 0 // unlike Raft, inbox.rejectFork sets no ID
-		_, f.wasRival = f.rivalHistory()
 		f.heard = time.Now()
+
+		_, isRival := f.rivalHistory()
+		t.inbox.rivals.record(id, isRival)
 
 		if resp.Success {
 			f.matched = lastIndex(req)
@@ -105,7 +106,7 @@ func (t *transport) updateFollower(id raft.ServerID, term uint64, update func(*f
 		return
 	}
 	if f.term < term {
-		f = follower{term: term, wasRival: f.wasRival}
+		f = follower{term: term}
 	}
 	update(&f)
 	t.followers[id] = f
