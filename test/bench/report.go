@@ -59,6 +59,7 @@ func (r report) markdown(w io.Writer) {
 	switch {
 	case len(r.IdleChanges) > 0:
 		r.idleChanges(w)
+		return
 	case len(r.Changes) > 0:
 		r.changes(w)
 		return
