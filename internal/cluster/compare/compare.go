@@ -213,7 +213,7 @@ func (c *Comparer) updateVerdict(ctx context.Context, m *member.Member) {
 func recordComparisons(store *raftstore.Store, own raftstore.Digest, reports map[string]*member.DataState) {
 	for id, report := range reports {
 		if equal, compared := Equal([]raftstore.Digest{own}, report); compared {
-			store.RecordComparison(id, equal)
+			store.RecordComparison(id, own, equal)
 		}
 	}
 }

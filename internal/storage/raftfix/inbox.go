@@ -184,7 +184,7 @@ func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntries
 		return nil, err
 	}
 
-	in.rivals.record(raft.ServerID(req.ID), true)
+	in.rivals.add(raft.ServerID(req.ID), in.raft.LastIndex())
 
 	report := in.state.Report()
 	report.NeedsState = true

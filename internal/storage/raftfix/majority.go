@@ -63,11 +63,13 @@ const (
 	hashDiffers
 )
 
-// RecordComparison records whether a follower's data equals this leader's. The census uses it if the timelines prove nothing.
-func (n *Node) RecordComparison(id raft.ServerID, isEqual bool) {
+// RecordComparison records whether a member's data equals this node's at index. A leader's census uses it if the timelines prove
+// nothing, and a follower learns from it that a rival was repaired.
+func (n *Node) RecordComparison(id raft.ServerID, index uint64, isEqual bool) {
 	result := hashDiffers
 	if isEqual {
 		result = hashEqual
+		n.transport.inbox.rivals.recordEqual(id, index)
 	}
 	n.transport.updateFollower(id, n.CurrentTerm(), func(f *follower) { f.hash = result })
 }
@@ -106,13 +108,17 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 
 // rivalSet has the nodes that last showed another history than this node's, as its leader or as its follower.
 // Unlike a census, it outlasts a term, because such a node may be down in the next.
-type rivalSet struct{ ids sync.Map }
+type rivalSet struct {
+	ids sync.Map // the value is this node's last index when it saw the other history
+}
 
-func (s *rivalSet) record(id raft.ServerID, isRival bool) {
-	if isRival {
-		s.ids.Store(id, true)
-	} else {
-		s.ids.Delete(id)
+func (s *rivalSet) add(id raft.ServerID, lastIndex uint64) { s.ids.Store(id, lastIndex) }
+func (s *rivalSet) remove(id raft.ServerID)                { s.ids.Delete(id) }
+
+// recordEqual removes a node that has this node's data at index, unless the histories may have parted after that index.
+func (s *rivalSet) recordEqual(id raft.ServerID, index uint64) {
+	if seenAt, found := s.ids.Load(id); found && index > seenAt.(uint64) {
+		s.ids.CompareAndDelete(id, seenAt)
 	}
 }
 

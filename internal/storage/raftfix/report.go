@@ -74,8 +74,11 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 		f.isForked = f.report.NeedsState && len(resp.ID) == 0 // unlike Raft, inbox.rejectFork sets no ID
 		f.heard = time.Now()
 
-		_, isRival := f.rivalHistory()
-		t.inbox.rivals.record(id, isRival)
+		if _, isRival := f.rivalHistory(); isRival {
+			t.inbox.rivals.add(id, t.inbox.raft.LastIndex())
+		} else {
+			t.inbox.rivals.remove(id)
+		}
 
 		if resp.Success {
 			f.matched = lastIndex(req)

@@ -50,9 +50,9 @@ func (s *Store) Digests() (latest []Digest, hashing bool) {
 	return slices.Clone(h.digests), h.running
 }
 
-// RecordComparison tells a leader whether a member's latest digest equals its own. That may decide between two histories.
-func (s *Store) RecordComparison(id string, isEqual bool) {
-	s.raft.RecordComparison(raft.ServerID(id), isEqual)
+// RecordComparison records whether a member's digest equals own, this node's latest. That may decide between two histories.
+func (s *Store) RecordComparison(id string, own Digest, isEqual bool) {
+	s.raft.RecordComparison(raft.ServerID(id), own.Index, isEqual)
 }
 
 // encodeMarker returns an ordinary entry that deletes an absent key. The deletion makes every release store the

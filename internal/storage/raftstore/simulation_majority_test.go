@@ -233,7 +233,7 @@ func TestReplacedNodeForgetsItsDigests(t *testing.T) {
 		good.upgrade(t)
 		s.compareHashes(t)
 		s.mustLead(t, good)
-		s.leader().store.RecordComparison(string(short.id), true)
+		s.leader().store.RecordComparison(string(short.id), raftstore.Digest{}, true)
 		time.Sleep(time.Minute)
 
 		wantMajorityWrite(t, odd)
@@ -317,7 +317,7 @@ func (s *simulation) compareHashes(t *testing.T) {
 	own, _ := leader.store.Digests()
 	for _, id := range s.followers(leader) {
 		if theirs, _ := s.nodes[id].running.Load().store.Digests(); len(theirs) > 0 && theirs[0].Marker == own[0].Marker {
-			leader.store.RecordComparison(string(id), theirs[0] == own[0])
+			leader.store.RecordComparison(string(id), own[0], theirs[0] == own[0])
 		}
 	}
 	time.Sleep(time.Minute)
