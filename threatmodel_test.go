@@ -121,6 +121,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/kube/tlssecret/ensure.go":          "certificates",
 		"internal/kube/webhook.go":                   "certificates",
 		"internal/injector/certificate.go":           "certificates",
+		"internal/storage/raftfix/report.go":         "what a follower reports about its disk",
 		"internal/storage/raftstore/merge.go":        "the names of stored keys",
 		"internal/storage/raftstore/parse.go":        "checksums of a stream",
 		"internal/storage/raftstore/repair.go":       "a log file, encrypted, with zeros",
