@@ -122,6 +122,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/kube/webhook.go":                   "certificates",
 		"internal/injector/certificate.go":           "certificates",
 		"internal/storage/raftfix/report.go":         "what a follower reports about its disk",
+		"internal/storage/raftstore/contradict.go":   "two nodes' stored pairs, which are encrypted",
 		"internal/storage/raftstore/merge.go":        "the names of stored keys",
 		"internal/storage/raftstore/parse.go":        "checksums of a stream",
 		"internal/storage/raftstore/repair.go":       "a log file, encrypted, with zeros",

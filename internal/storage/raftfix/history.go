@@ -238,6 +238,13 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 	return h.forkedTerm == term, nil
 }
 
+// recordFork records that the leader of term has another history, although the timelines match.
+func (h *history) recordFork(term uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.forkedTerm = max(h.forkedTerm, term)
+}
+
 // Forked reports whether this node's data is from another history than its leader's. That leader replaces it, unless most
 // voters may have the same.
 func (n *Node) Forked() bool {

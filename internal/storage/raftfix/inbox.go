@@ -42,7 +42,7 @@ type inbox struct {
 	replacing    atomic.Bool   // see replaceFork
 
 	sighting atomic.Pointer[sighting]
-	rivals   rivalSet
+	rivals   *rivalSet
 }
 
 func newInbox(c Config, log *logStore, fsm *stateMachine) (*inbox, error) {
@@ -62,6 +62,7 @@ func newInbox(c Config, log *logStore, fsm *stateMachine) (*inbox, error) {
 		return nil, err
 	}
 
+	in.rivals = loadRivals(c.Log, last.index)
 	in.verifiedTerm = last.term // only the leader of a term creates its entries: see SkipTerms
 	if last.index > 0 {
 		in.votesFrom = time.Now().Add(c.Lease)

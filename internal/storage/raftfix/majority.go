@@ -3,7 +3,6 @@ package raftfix
 import (
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/hashicorp/raft"
 )
@@ -106,29 +105,6 @@ func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 	return isDisputed && t.takeCensus(term).mayBeOutvoted()
 }
 
-// rivalSet has the nodes that last showed another history than this node's, as its leader or as its follower.
-// Unlike a census, it outlasts a term, because such a node may be down in the next.
-type rivalSet struct {
-	ids sync.Map // the value is this node's last index when it saw the other history
-}
-
-func (s *rivalSet) add(id raft.ServerID, lastIndex uint64) { s.ids.Store(id, lastIndex) }
-func (s *rivalSet) remove(id raft.ServerID)                { s.ids.Delete(id) }
-
-// recordEqual removes a node that has this node's data at index, unless the histories may have parted after that index.
-func (s *rivalSet) recordEqual(id raft.ServerID, index uint64) {
-	if seenAt, found := s.ids.Load(id); found && index > seenAt.(uint64) {
-		s.ids.CompareAndDelete(id, seenAt)
-	}
-}
-
-func (s *rivalSet) has(id raft.ServerID) bool {
-	_, found := s.ids.Load(id)
-	return found
-}
-
-func (s *rivalSet) clear() { s.ids.Clear() }
-
 func (t *transport) hasRivalVoter() bool {
 	return slices.ContainsFunc(votersOf(t.inbox.raft), t.inbox.rivals.has)
 }
@@ -136,10 +112,6 @@ func (t *transport) hasRivalVoter() bool {
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
 // and the follower may have changed since its last report. So the follower first compares the timelines.
 func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, snapshot *raft.InstallSnapshotRequest) error {
-	if !t.takeCensus(snapshot.Term).mayBeOutvoted() {
-		return nil
-	}
-
 	req := &raft.AppendEntriesRequest{
 		RPCHeader:    snapshot.RPCHeader,
 		Term:         snapshot.Term,

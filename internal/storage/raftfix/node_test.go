@@ -298,9 +298,10 @@ type testReceived struct {
 	data  []byte
 }
 
-func (r testReceived) Applied() uint64 { return 0 }
-func (r testReceived) Offer()          { r.store.offered = r.data }
-func (r testReceived) Discard()        { r.store.offered = nil }
+func (r testReceived) Applied() uint64        { return 0 }
+func (r testReceived) ContradictsState() bool { return false }
+func (r testReceived) Offer()                 { r.store.offered = r.data }
+func (r testReceived) Discard()               { r.store.offered = nil }
 
 // testFSM is the list of its commands.
 type testFSM struct {

@@ -92,6 +92,8 @@ type Snapshots interface {
 type Received interface {
 	// Applied is like State.Applied. It may exceed the snapshot's index.
 	Applied() uint64
+	// ContradictsState reports whether its data shows that it is from another history than the state.
+	ContradictsState() bool
 	// Offer makes it the content of the next sink that Raft closes without writing to it.
 	Offer()
 	// Discard deletes it, unless Raft has installed it.

@@ -1,6 +1,7 @@
 package raftfix
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -12,7 +13,10 @@ import (
 // receiveTimeout is how long the sender of a snapshot may pause before the part that has arrived is deleted.
 const receiveTimeout = 30 * time.Second
 
-var errSenderStalled = fmt.Errorf("raftfix: the sender of a snapshot sent nothing for %s", receiveTimeout)
+var (
+	errSenderStalled = fmt.Errorf("raftfix: the sender of a snapshot sent nothing for %s", receiveTimeout)
+	errOtherHistory  = errors.New("raftfix: the snapshot is from another history than the follower's data; run 'vault operator doctor'")
+)
 
 // receive stores a snapshot, and then queues its installation. Raft would read it in the main loop, and grant no vote while
 // its sender is frozen.
@@ -78,6 +82,12 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 		if known {
 			return in.skipInstall(req)
 		}
+	}
+
+	// A timeline may be too short to show a fork. The leader learns of this one from the next response, and counts it.
+	if !forked && received.ContradictsState() {
+		in.history.recordFork(req.Term)
+		return nil, errOtherHistory
 	}
 
 	select {

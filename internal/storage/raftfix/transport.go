@@ -45,6 +45,7 @@ func (t *transport) start(r *raft.Raft) {
 
 	t.Transport.SetHeartbeatHandler(t.inbox.heartbeat)
 	t.inbox.running.Go(func() { t.inbox.run(t.Transport.Consumer()) })
+	t.inbox.running.Go(func() { t.inbox.rivals.storeChanges(t.inbox.log.Log, t.inbox.stopped) })
 }
 
 // Close implements raft.WithClose. Raft calls it after its own goroutines have exited.

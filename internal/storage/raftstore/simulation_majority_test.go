@@ -226,6 +226,63 @@ func TestLaggingVoterKeepsItsDataWhileTheRivalIsDown(t *testing.T) {
 	})
 }
 
+// No node knows of a dispute, so only the snapshot's own data can show it.
+func TestLaggingVoterKeepsItsDataWhileAnUnknownRivalIsDown(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		for range 5 {
+			s.awaitLeader(t) // writes
+		}
+		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+
+		good.stop()
+		short.upgrade(t)
+		time.Sleep(time.Minute)
+		wantMajorityWrite(t, short)
+
+		good.upgrade(t)
+		s.compareHashes(t)
+		for _, n := range []*simNode{odd, good, short} {
+			wantMajorityWrite(t, n)
+		}
+		noError(t, s.converge())
+	})
+}
+
+// The voter confirms all that the leader knows, so it counts for the leader until it has seen the snapshot.
+func TestLaggingVoterKeepsItsDataIfTheLeadersTimelineIsShortToo(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+		odd.stop()
+		noError(t, raftstore.DropTimeline(odd.disk))
+		odd.upgrade(t)
+
+		s.mustLead(t, odd)
+		for range 5 {
+			s.awaitLeader(t) // writes
+		}
+		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+
+		good.stop()
+		short.upgrade(t)
+		time.Sleep(time.Minute)
+		wantMajorityWrite(t, short)
+	})
+}
+
+func TestRestartedLeaderRemembersItsRival(t *testing.T) {
+	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
+		s.awaitLeader(t) // writes, so that short cannot win an election
+		good.upgrade(t)
+		good.stop()
+
+		odd.upgrade(t)
+		short.upgrade(t)
+		if leader := s.leader(); leader.id != odd.id || !leader.store.IsHistoryDisputed() {
+			t.Errorf("%s leads, and would let a new voter decide between the histories", leader.id)
+		}
+	})
+}
+
 // The others would compare their data with those digests, and save copies too.
 func TestReplacedNodeForgetsItsDigests(t *testing.T) {
 	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {

@@ -117,7 +117,7 @@ func (s snapshots) Receive(stream io.Reader) (raftfix.Received, error) {
 		s.home.discard(st)
 		return nil, err
 	}
-	return &staged{home: s.home, state: st, applied: w.applied}, nil
+	return &staged{home: s.home, state: st, applied: w.applied, contradicted: s.home.findContradicted(st)}, nil
 }
 
 // sink carries no data. It records a snapshot for the local state, once that is flushed, or else for the staged one.
@@ -160,6 +160,8 @@ type staged struct {
 	applied uint64
 	meta    atomic.Pointer[raft.SnapshotMeta] // set by sink.Close
 	taken   atomic.Bool                       // by fsm.Restore or Discard
+
+	contradicted *state // the state that was current on arrival, if it is from another history
 }
 
 func (*staged) Read([]byte) (int, error) { return 0, io.EOF }
@@ -167,6 +169,11 @@ func (*staged) Close() error             { return nil }
 
 // Applied implements raftfix.Received.
 func (s *staged) Applied() uint64 { return s.applied }
+
+// ContradictsState implements raftfix.Received. Another snapshot may have replaced the state since this one arrived.
+func (s *staged) ContradictsState() bool {
+	return s.contradicted != nil && s.contradicted == s.home.current.Load()
+}
 
 // Offer implements raftfix.Received.
 func (s *staged) Offer() { s.home.staged.Store(s) }

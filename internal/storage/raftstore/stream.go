@@ -156,25 +156,25 @@ func (r *stateReader) fill() {
 		r.err = storage.ErrClosed
 		return
 	}
+
 	var head []byte
 	for r.valid && r.buf.Len() < 64<<10 {
 		k := r.iter.Key()[1:]
-		v, err := r.iter.ValueAndErr()
-		if err == nil && len(v) < versionSize {
-			err = fmt.Errorf("a stored value is too short (%d bytes): %w", len(v), errCorrupt)
-		}
+		version, value, err := r.pair()
 		if err != nil {
 			r.err = fmt.Errorf("raftstore: stream the state: %w", err)
 			return
 		}
+
 		head = binary.AppendUvarint(append(head[:0], recordPair), uint64(len(k)))
-		head = binary.AppendUvarint(append(head, k...), uint64(len(v)))
-		head = binary.BigEndian.AppendUint64(head, r.place.version(binary.BigEndian.Uint64(v)))
+		head = binary.AppendUvarint(append(head, k...), uint64(versionSize+len(value)))
+		head = binary.BigEndian.AppendUint64(head, version)
 		r.emit(head)
-		r.emit(v[versionSize:])
+		r.emit(value)
 		r.count++
 		r.valid = r.iter.Next()
 	}
+
 	if r.valid {
 		return
 	}
@@ -190,6 +190,18 @@ func (r *stateReader) fill() {
 	r.emit(binary.BigEndian.AppendUint64([]byte{recordEnd}, r.count))
 	r.buf.Write(r.sum.Sum(nil))
 	r.ended = true
+}
+
+// pair returns the version and the value at the iterator.
+func (r *stateReader) pair() (version uint64, value []byte, err error) {
+	stored, err := r.iter.ValueAndErr()
+	if err != nil {
+		return 0, nil, err
+	}
+	if len(stored) < versionSize {
+		return 0, nil, fmt.Errorf("a stored value is too short (%d bytes): %w", len(stored), errCorrupt)
+	}
+	return r.place.version(binary.BigEndian.Uint64(stored)), stored[versionSize:], nil
 }
 
 // Close gives the Pebble snapshot and the state back.

@@ -1,10 +1,14 @@
 package raftfix
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
 
 // A rival that stayed on record would keep a lagging voter from its snapshot in a later outage.
 func TestOnlyALaterEqualHashClearsARival(t *testing.T) {
-	var rivals rivalSet
+	rivals := loadRivals(raft.NewInmemStore(), 0)
 	rivals.add("a", 10)
 
 	rivals.recordEqual("a", 10)
