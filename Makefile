@@ -276,7 +276,7 @@ release: need-tag ## empty dist/, and run make package for a tagged commit
 	rm -rf dist
 	@$(MAKE) --no-print-directory package
 
-# PLAIN_HTTP=1 allows a registry without TLS. The first run checks the login, because the images take minutes to build.
+# PLAIN_HTTP=1 allows a registry without TLS. The first run checks the registry, because the images take minutes to build.
 PUBLISH = go run ./build/publish -version $(VERSION) -registry '$(REGISTRY)' -plain-http=$(or $(PLAIN_HTTP),0)
 
 publish: ## build the images and charts, and push them to REGISTRY=HOST/OWNER; without REGISTRY, run make draft

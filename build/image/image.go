@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -18,6 +19,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
+
+	"github.com/strongroom/strongroom/build/program"
 )
 
 // kind is one of the two images.
@@ -31,19 +34,23 @@ func kinds() (server, operator kind) {
 		kind{"strongroom-operator", "Strongroom's operator for Kubernetes", operatorConfig()}
 }
 
-// image makes k's image for arch of its layers, the lowest first.
-func (k kind) image(arch, version string, at time.Time, layers ...tree) (v1.Image, error) {
+// image builds k's image for arch from its layers, lowest first.
+func (k kind) image(arch, version string, src program.Source, layers ...tree) (v1.Image, error) {
 	config := k.config
 	config.Labels = map[string]string{
 		"org.opencontainers.image.title":    k.title,
 		"org.opencontainers.image.version":  version,
 		"org.opencontainers.image.licenses": "MPL-2.0",
 	}
+	maps.Copy(config.Labels, src.Annotations())
+
+	at := src.Created
 	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err := mutate.ConfigFile(image, &v1.ConfigFile{OS: "linux", Architecture: arch, Created: v1.Time{Time: at}, Config: config})
 	if err != nil {
 		return nil, err
 	}
+
 	for _, t := range layers {
 		layer, err := t.layer(at)
 		if err != nil {
@@ -58,8 +65,9 @@ func (k kind) image(arch, version string, at time.Time, layers ...tree) (v1.Imag
 }
 
 // index joins the images of several architectures.
-func index(images map[string]v1.Image, architectures []string) v1.ImageIndex {
+func index(images map[string]v1.Image, architectures []string, annotations map[string]string) v1.ImageIndex {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
+	index = mutate.Annotations(index, annotations).(v1.ImageIndex)
 	for _, arch := range architectures {
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
 			Add:        images[arch],

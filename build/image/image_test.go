@@ -226,6 +226,10 @@ func (o opened) write(t *testing.T) string {
 func TestImages(t *testing.T) {
 	t.Setenv("REVISION", "0123456789ab")
 	t.Setenv("BUILD_DATE", "2026-01-02T03:04:05Z")
+	t.Setenv("GIT_CONFIG_COUNT", "1")
+	t.Setenv("GIT_CONFIG_KEY_0", "remote.origin.url")
+	t.Setenv("GIT_CONFIG_VALUE_0", "git@github.com:alice/strongroom.git")
+
 	src := sources(t, ".")
 	t.Chdir(filepath.Join(src, "build")) // paths are relative to here, not to the repository's root
 	first := buildAndOpen(t, "-programs", "../programs")
@@ -284,6 +288,9 @@ func testServer(t *testing.T, o opened) {
 	}
 	if got := o.config.Created.Format(time.RFC3339); got != "2026-01-02T03:04:05Z" {
 		t.Errorf("it was created at %s", got)
+	}
+	if source := config.Labels["org.opencontainers.image.source"]; source != "https://github.com/alice/strongroom" {
+		t.Errorf("its source is %q", source)
 	}
 	if name := o.names["io.containerd.image.name"]; name != "docker.io/library/strongroom:1.2.3-test" {
 		t.Errorf("containerd would call it %q", name)

@@ -1,7 +1,7 @@
 // Command image builds the container images of the server and of the operator, without a container engine and without a
 // registry: it compiles both programs, takes busybox and the CA certificates from Debian or Ubuntu, and writes OCI
 // archives that `ctr images import`, `k3s ctr images import` and `podman load` take (`docker load` where Docker keeps
-// its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit and packages give the same bytes.
+// its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit, origin and packages give the same bytes.
 //
 // NAME-VERSION.tar has the version as its only tag. NAME.tar also has the tag of -alias, so podman and skopeo need oci-archive:FILE:TAG.
 //
@@ -156,10 +156,10 @@ func (o options) buildArch(ctx context.Context, src program.Source, arch, dir st
 	}
 	server.programs, operator.programs = append(server.programs, programs[0]), append(operator.programs, programs[1])
 	server.debs, operator.debs = append(server.debs, debs.busybox, debs.certificates), append(operator.debs, debs.certificates)
-	if server.images[arch], err = server.image(arch, o.version, src.Created, serverSystem, serverFiles); err != nil {
+	if server.images[arch], err = server.image(arch, o.version, src, serverSystem, serverFiles); err != nil {
 		return err
 	}
-	operator.images[arch], err = operator.image(arch, o.version, src.Created, operatorSystem, operatorFiles)
+	operator.images[arch], err = operator.image(arch, o.version, src, operatorSystem, operatorFiles)
 	return err
 }
 
@@ -170,7 +170,7 @@ func (o options) write(ctx context.Context, progress io.Writer, src program.Sour
 		return writeRootFS(ctx, unversioned, c.images[o.architectures[0]])
 	}
 
-	index := index(c.images, o.architectures)
+	index := index(c.images, o.architectures, src.Annotations())
 	digest, err := index.Digest()
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ type Source struct {
 	Root     string    // root directory of the module
 	Revision string    // the commit; empty without git or $REVISION
 	Created  time.Time // commit time; the Unix epoch without git or $BUILD_DATE
+	url      string    // its page on GitHub; empty if the remote origin is elsewhere
 	ldflags  string    // output of build/ldflags
 }
 
@@ -45,6 +46,9 @@ func Find(ctx context.Context, version string) (Source, error) {
 	if err != nil {
 		return Source{}, err
 	}
+
+	origin, _ := Output(ctx, s.Root, "git", "config", "--get", "remote.origin.url") // there may be none
+	s.url = githubURL(origin)
 
 	if m := revision.FindStringSubmatch(s.ldflags); m != nil {
 		s.Revision = m[1]

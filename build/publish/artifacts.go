@@ -27,7 +27,12 @@ type artifact struct {
 	store     content.ReadOnlyStorage
 }
 
-// loadArtifacts returns each artifact after those that it names. The server's chart is last, because its kit names the operator's.
+// components has the server last, because its chart's kit names the operator's chart.
+var components = []struct{ image, chart string }{{"strongroom-operator", "vault-secrets-operator"}, {"strongroom", "vault"}}
+
+const chartFolder = "charts/"
+
+// loadArtifacts returns each artifact after those that it names.
 func loadArtifacts(ctx context.Context, dest destination, imageDir, version string) ([]artifact, error) {
 	src, err := program.Find(ctx, version)
 	if err != nil {
@@ -35,7 +40,7 @@ func loadArtifacts(ctx context.Context, dest destination, imageDir, version stri
 	}
 
 	var images, charts []artifact
-	for _, names := range []struct{ image, chart string }{{"strongroom-operator", "vault-secrets-operator"}, {"strongroom", "vault"}} {
+	for _, names := range components {
 		image, err := loadImage(ctx, imageDir, names.image, version)
 		if err != nil {
 			return nil, fmt.Errorf("read the image %s: %w. Run make image", names.image, err)
@@ -50,7 +55,7 @@ func loadArtifacts(ctx context.Context, dest destination, imageDir, version stri
 			return nil, err
 		}
 
-		packed, err := packChart(ctx, files, names.chart, version, src.Created)
+		packed, err := packChart(ctx, files, names.chart, version, src)
 		if err != nil {
 			return nil, fmt.Errorf("pack the chart %s: %w", names.chart, err)
 		}
@@ -96,7 +101,7 @@ func setRegistry(files []tgz.File, dest destination, image string) error {
 }
 
 // packChart creates what helm push would, but with the commit's time, so that a rerun has the same digest.
-func packChart(ctx context.Context, files []tgz.File, name, version string, created time.Time) (artifact, error) {
+func packChart(ctx context.Context, files []tgz.File, name, version string, src program.Source) (artifact, error) {
 	store := memory.New()
 
 	metadata, err := yaml.YAMLToJSON(files[0].Content)
@@ -108,7 +113,7 @@ func packChart(ctx context.Context, files []tgz.File, name, version string, crea
 		return artifact{}, err
 	}
 
-	archive, err := tgz.Pack(files, created)
+	archive, err := tgz.Pack(files, src.Created)
 	if err != nil {
 		return artifact{}, err
 	}
@@ -117,11 +122,13 @@ func packChart(ctx context.Context, files []tgz.File, name, version string, crea
 		return artifact{}, err
 	}
 
+	annotations := src.Annotations()
+	annotations[ocispec.AnnotationCreated] = src.Created.Format(time.RFC3339)
 	root, err := oras.PackManifest(ctx, store, oras.PackManifestVersion1_0, "", oras.PackManifestOptions{
 		ConfigDescriptor:    &config,
 		Layers:              []ocispec.Descriptor{layer},
-		ManifestAnnotations: map[string]string{ocispec.AnnotationCreated: created.Format(time.RFC3339)},
+		ManifestAnnotations: annotations,
 	})
 	tag := strings.ReplaceAll(chart.Version(version), "+", "_") // as in Helm, because a tag cannot contain +
-	return artifact{name: "charts/" + name, tag: tag, root: root, store: store}, err
+	return artifact{name: chartFolder + name, tag: tag, root: root, store: store}, err
 }

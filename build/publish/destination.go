@@ -66,9 +66,9 @@ func (d destination) ping(ctx context.Context) error {
 	return r.Ping(ctx)
 }
 
-func (d destination) repository(a artifact) *remote.Repository {
+func (d destination) repository(name string) *remote.Repository {
 	return &remote.Repository{
-		Reference: registry.Reference{Registry: d.host, Repository: d.owner + "/" + a.name},
+		Reference: registry.Reference{Registry: d.host, Repository: d.owner + "/" + name},
 		Client:    d.client,
 		PlainHTTP: d.plainHTTP,
 	}

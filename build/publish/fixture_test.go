@@ -3,7 +3,10 @@
 package main
 
 import (
-	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,6 +34,7 @@ type fixture struct {
 	host, prefix string
 	images       string // directory
 	helmBinary   string
+	stderr       strings.Builder // of the last run
 }
 
 func newFixture(t *testing.T, o registrytest.Options) *fixture {
@@ -70,7 +74,8 @@ func (f *fixture) build(t *testing.T, version string) {
 
 func (f *fixture) publish(t *testing.T, version string, flags ...string) (references string, err error) {
 	var stdout strings.Builder
-	err = run(t.Context(), append([]string{"-version", version, "-registry", f.prefix, "-images", f.images}, flags...), &stdout, io.Discard)
+	f.stderr.Reset()
+	err = run(t.Context(), append([]string{"-version", version, "-registry", f.prefix, "-images", f.images}, flags...), &stdout, &f.stderr)
 	return stdout.String(), err
 }
 
@@ -80,6 +85,20 @@ func (f *fixture) release(t *testing.T, version string) (references string) {
 	references, err := f.publish(t, version)
 	must(t, err)
 	return references
+}
+
+// deny puts a proxy before the registry, which responds with status to the requests that match.
+func (f *fixture) deny(t *testing.T, status int, matches func(*http.Request) bool) {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: f.host})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if matches(r) {
+			w.WriteHeader(status)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	f.prefix = server.Listener.Addr().String() + "/alice"
 }
 
 func (f *fixture) chart(name string) string { return "oci://" + f.prefix + "/charts/" + name }

@@ -50,12 +50,16 @@ func helmRegistryConfig() string {
 // withAdvice adds the next step to an error about the login or TLS.
 func (d destination) withAdvice(err error) error {
 	switch {
-	case errors.Is(err, auth.ErrBasicCredentialNotFound), hasStatus(err, http.StatusUnauthorized, http.StatusForbidden):
+	case isDenied(err):
 		return fmt.Errorf("%w. Run helm registry login %s as a user who may push to %s", err, d.host, d.owner)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%w. To send everything unencrypted, including your login, add PLAIN_HTTP=1", err)
 	}
 	return err
+}
+
+func isDenied(err error) bool {
+	return errors.Is(err, auth.ErrBasicCredentialNotFound) || hasStatus(err, http.StatusUnauthorized, http.StatusForbidden)
 }
 
 func hasStatus(err error, statuses ...int) bool {

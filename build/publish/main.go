@@ -35,7 +35,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	prefix := flags.String("registry", "", "`HOST/OWNER` to push to")
 	images := flags.String("images", "dist", "`directory` with the images' archives")
 	plainHTTP := flags.Bool("plain-http", false, "connect without TLS. On loopback, this is detected")
-	check := flags.Bool("check", false, "only check the flags, the connection and the login")
+	check := flags.Bool("check", false, "only check the flags, and that the registry accepts uploads")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -49,6 +49,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 
 	dest, err := connect(ctx, *prefix, *plainHTTP)
 	if err != nil {
+		return err
+	}
+	if err := dest.checkPush(ctx); err != nil {
 		return err
 	}
 	if *check {
@@ -70,5 +73,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if dest.plainHTTP {
 		fmt.Fprintln(stderr, "This registry has no TLS, so Helm needs --plain-http, and the nodes must allow HTTP for it.")
 	}
+
+	dest.reportAnonymousPulls(ctx, artifacts, stderr)
 	return nil
 }

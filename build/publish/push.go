@@ -17,9 +17,8 @@ import (
 func (d destination) push(ctx context.Context, artifacts []artifact, progress io.Writer) error {
 	var untagged []artifact
 	for _, a := range artifacts {
-		// The upload precedes the checks, because some registries refuse to read a repository that does not exist yet.
 		fmt.Fprintln(progress, "uploading", d.reference(a))
-		if err := oras.CopyGraph(ctx, a.store, d.repository(a), a.root, oras.DefaultCopyGraphOptions); err != nil {
+		if err := oras.CopyGraph(ctx, a.store, d.repository(a.name), a.root, oras.DefaultCopyGraphOptions); err != nil {
 			return fmt.Errorf("upload %s: %w", d.reference(a), d.withAdvice(err))
 		}
 
@@ -38,7 +37,7 @@ func (d destination) push(ctx context.Context, artifacts []artifact, progress io
 	}
 
 	for _, a := range untagged {
-		if err := d.repository(a).Tag(ctx, a.root, a.tag); err != nil {
+		if err := d.repository(a.name).Tag(ctx, a.root, a.tag); err != nil {
 			return fmt.Errorf("tag %s: %w", d.reference(a), d.withAdvice(err))
 		}
 	}
@@ -47,7 +46,7 @@ func (d destination) push(ctx context.Context, artifacts []artifact, progress io
 
 // isPublished reports whether the artifact has its tag. It fails if other content has it, because nodes cache images by tag.
 func (d destination) isPublished(ctx context.Context, a artifact) (bool, error) {
-	existing, err := d.repository(a).Resolve(ctx, a.tag)
+	existing, err := d.repository(a.name).Resolve(ctx, a.tag)
 	if errors.Is(err, errdef.ErrNotFound) {
 		return false, nil
 	}
@@ -65,11 +64,11 @@ func (d destination) isPublished(ctx context.Context, a artifact) (bool, error) 
 // checkSortable refuses a chart whose version differs from a published one only in build metadata.
 // Helm would choose either, so a recovery could install the older server.
 func (d destination) checkSortable(ctx context.Context, a artifact) error {
-	if !strings.HasPrefix(a.name, "charts/") {
+	if !strings.HasPrefix(a.name, chartFolder) {
 		return nil
 	}
 
-	tags, err := registry.Tags(ctx, d.repository(a))
+	tags, err := registry.Tags(ctx, d.repository(a.name))
 	if err != nil && !hasStatus(err, http.StatusNotFound) {
 		return fmt.Errorf("list the versions of %s: %w", a.name, d.withAdvice(err))
 	}

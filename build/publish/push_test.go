@@ -4,12 +4,10 @@ package main
 
 import (
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -40,6 +38,7 @@ func (f *fixture) pull(t *testing.T, name, tag string) (string, error) {
 func TestPublishedVersionsNeverChange(t *testing.T) {
 	f := newFixture(t, registrytest.Options{})
 	first := f.release(t, older)
+	expectText(t, f.stderr.String(), "can be pulled without a login")
 	if again, err := f.publish(t, older); err != nil || again != first {
 		t.Errorf("the first run pushed\n%sand the second\n%s%v", first, again, err)
 	}
@@ -70,16 +69,9 @@ func TestChartsWaitForImages(t *testing.T) {
 	for _, method := range []string{http.MethodHead, http.MethodPut} {
 		f := newFixture(t, registrytest.Options{})
 		var repaired atomic.Bool
-		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: f.host})
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if !repaired.Load() && r.Method == method && strings.HasSuffix(r.URL.Path, "/strongroom/manifests/1.2.3") {
-				w.WriteHeader(http.StatusForbidden)
-				return
-			}
-			proxy.ServeHTTP(w, r)
-		}))
-		t.Cleanup(server.Close)
-		f.prefix = server.Listener.Addr().String() + "/alice"
+		f.deny(t, http.StatusForbidden, func(r *http.Request) bool {
+			return !repaired.Load() && r.Method == method && strings.HasSuffix(r.URL.Path, "/strongroom/manifests/1.2.3")
+		})
 
 		f.build(t, "1.2.3")
 		_, err := f.publish(t, "1.2.3")
@@ -97,6 +89,46 @@ func TestChartsWaitForImages(t *testing.T) {
 	}
 }
 
+// As on Docker Hub.
+func TestCheckNoticesThatNestedPathsAreDenied(t *testing.T) {
+	f := newFixture(t, registrytest.Options{})
+	f.deny(t, http.StatusUnauthorized, func(r *http.Request) bool { return strings.Contains(r.URL.Path, "/charts/") })
+
+	_, err := f.publish(t, older, "-check")
+	expectError(t, err, "nested paths")
+}
+
+// As on Quay.
+func TestRepositoryIsUnreadableUntilItsFirstUpload(t *testing.T) {
+	f := newFixture(t, registrytest.Options{})
+	var created sync.Map
+	f.deny(t, http.StatusUnauthorized, func(r *http.Request) bool {
+		repository, _, _ := strings.Cut(r.URL.Path, "/blobs/")
+		repository, _, _ = strings.Cut(repository, "/manifests/")
+		repository, _, _ = strings.Cut(repository, "/tags/")
+		if r.Method == http.MethodPost {
+			created.Store(repository, true)
+		}
+
+		_, exists := created.Load(repository)
+		return !exists && r.URL.Path != "/v2/"
+	})
+
+	f.release(t, older)
+}
+
+func TestChartsNameTheirRepository(t *testing.T) {
+	t.Setenv("GIT_CONFIG_COUNT", "1")
+	t.Setenv("GIT_CONFIG_KEY_0", "remote.origin.url")
+	t.Setenv("GIT_CONFIG_VALUE_0", "git@github.com:alice/strongroom.git")
+	f := newFixture(t, registrytest.Options{})
+	f.release(t, "1.2.3")
+
+	manifest, err := f.pull(t, "charts/vault", "1.2.3")
+	must(t, err)
+	expectText(t, manifest, `"org.opencontainers.image.source":"https://github.com/alice/strongroom"`)
+}
+
 func TestStoredLogins(t *testing.T) {
 	login := registrytest.Options{User: "alice", Password: "a-long-registry-password"}
 	f := newFixture(t, login)
@@ -105,6 +137,8 @@ func TestStoredLogins(t *testing.T) {
 
 	f.helm(t, "registry", "login", f.host, "-u", login.User, "-p", login.Password)
 	f.release(t, older)
+	expectText(t, f.stderr.String(), "cannot be pulled without a login")
+	expectText(t, f.stderr.String(), "\n  "+f.prefix+"/strongroom:"+older+"\n")
 
 	must(t, os.Rename(helmRegistryConfig(), filepath.Join(os.Getenv("DOCKER_CONFIG"), "config.json")))
 	f.release(t, newer)

@@ -8,10 +8,13 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/registrytest"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 	"github.com/strongroom/strongroom/test/helpers/terminal"
 )
+
+const troubleshootingPath = "../../../docs/operations/troubleshooting.md"
 
 // registry is an OCI registry on loopback, which outlives the clusters.
 type registry struct{ host string }
@@ -40,6 +43,24 @@ func (r registry) publish(t *testing.T, version string) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("publish %s: %v\n%s", version, err, out)
 	}
+}
+
+// failToPull installs a tag that was never published, and follows the manual until the installation can be repeated.
+func (r registry) failToPull(t *testing.T, g *guide) {
+	out, err := g.pods.tool(t.Context(), "helm", "install", "vault", r.charts()+"/vault", "--plain-http", "-n", "vault",
+		"--create-namespace", "--set", "recommended=true,server.image.tag=0.0.1", "--timeout=20s").CombinedOutput()
+	if err == nil {
+		t.Fatalf("Helm installed a missing image:\n%s", out)
+	}
+
+	listWarnings := shellBlocks(t, troubleshootingPath, "An installation times out")[0]
+	cause := regexp.MustCompile(`Failed to pull image.*not found`)
+	poll.Until(t, "a warning names the cause", func() bool {
+		warnings, _ := g.types(t, listWarnings.Text, nil) // the match decides
+		return cause.MatchString(warnings)
+	})
+
+	g.pods.helm(t, "uninstall", "vault", "-n", "vault")
 }
 
 // emptyNodeGuide starts one node without Strongroom's images. The terminal has no checkout, and is in this machine's network.

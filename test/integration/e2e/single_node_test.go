@@ -27,6 +27,8 @@ func TestSingleNode(t *testing.T) {
 	g := registry.emptyNodeGuide(t, s3)
 	p := g.pods
 
+	registry.failToPull(t, g)
+
 	five := *shellBlocks(t, installPath, "Five commands")[0]
 	five.Text = registry.useCharts(five.Text)
 	five.Text = strings.Replace(five.Text, "\n", " --set server.ha.replicas=1\n", 1)
