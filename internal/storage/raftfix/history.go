@@ -34,6 +34,7 @@ type history struct {
 	provenCommit uint64     // at the start, the log showed that the entries up to here are committed
 	incoming     *timeline  // of the snapshot that is being installed
 	forkedTerm   uint64     // the leader of this term has another history
+	hiddenTerm   uint64     // the same, but only its snapshot has shown that
 	refused      leadership // the last one that got ErrMinority
 }
 
@@ -197,7 +198,7 @@ func (h *history) adoptIncoming() {
 	if h.incoming != nil {
 		h.timeline = *h.incoming
 		h.provenCommit = 0
-		h.forkedTerm = 0
+		h.forkedTerm, h.hiddenTerm = 0, 0
 	}
 }
 
@@ -238,11 +239,20 @@ func (h *history) checkLeader(term uint64, leader timeline, parts ...timeline) (
 	return h.forkedTerm == term, nil
 }
 
-// recordFork records that the leader of term has another history, although the timelines match.
-func (h *history) recordFork(term uint64) {
+// recordHiddenFork records that the leader of term has another history, although the timelines match.
+func (h *history) recordHiddenFork(term uint64) {
+	h.logger.Error("the leader's snapshot is from another history than this node's data; run 'vault operator doctor'")
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.forkedTerm = max(h.forkedTerm, term)
+	h.hiddenTerm = max(h.hiddenTerm, term)
+}
+
+func (h *history) hasHiddenFork(term uint64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.hiddenTerm == term
 }
 
 // Forked reports whether this node's data is from another history than its leader's. That leader replaces it, unless most

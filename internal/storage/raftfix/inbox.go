@@ -185,11 +185,11 @@ func (in *inbox) rejectFork(req *raft.AppendEntriesRequest) (*raft.AppendEntries
 		return nil, err
 	}
 
-	in.rivals.add(raft.ServerID(req.ID), in.raft.LastIndex())
-
 	report := in.state.Report()
 	report.NeedsState = true
 	report.Fork = in.history.current().encode()
+	report.IsForkHidden = in.history.hasHiddenFork(req.Term)
+	in.rivals.add(raft.ServerID(req.ID), rival{IsHidden: report.IsForkHidden, seenAt: in.raft.LastIndex()})
 
 	rejection := &raft.AppendEntriesResponse{Term: resp.Term}
 	report.addTo(rejection)

@@ -174,6 +174,10 @@ func SkipTerms(log Log, known uint64) (term uint64, err error) {
 		return 0, fmt.Errorf("read the term: %w", err)
 	}
 
+	if err := log.Set([]byte(rivalsKey), []byte("{}")); err != nil { // the owner has overruled them
+		return 0, fmt.Errorf("forget the nodes with another history: %w", err)
+	}
+
 	term = max(stored, known) + recoveryTermGap
 	if err := log.SetUint64([]byte(termKey), term); err != nil {
 		return 0, fmt.Errorf("raise the term: %w", err)

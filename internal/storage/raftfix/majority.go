@@ -26,6 +26,7 @@ func (c census) mayBeOutvoted() bool { return 2*(c.rivals+c.unknown) > c.voters 
 func (t *transport) takeCensus(term uint64) (c census) {
 	var forks []timeline
 	differing := 0
+	trustsTimelines := t.trustsTimelines()
 	for _, id := range votersOf(t.inbox.raft) {
 		c.voters++
 		f := t.follower(id, term)
@@ -34,7 +35,7 @@ func (t *transport) takeCensus(term uint64) (c census) {
 		switch {
 		case isRival:
 			forks = append(forks, fork)
-		case id == t.id || f.supportsLeader():
+		case id == t.id || f.supportsLeader(trustsTimelines):
 			continue
 		case f.hash == hashDiffers:
 			differing++
@@ -85,18 +86,26 @@ func (f follower) rivalHistory() (fork timeline, isRival bool) {
 }
 
 // supportsLeader reports whether the follower is known to have the leader's history, or one that a quorum recovery has overruled.
-func (f follower) supportsLeader() bool {
+func (f follower) supportsLeader(trustsTimelines bool) bool {
 	if _, isRival := f.rivalHistory(); isRival {
 		return false
 	}
-	return f.hasSameHistory || f.hash == hashEqual || f.isForked
+	if trustsTimelines && f.hasSameHistory {
+		return true
+	}
+	return f.hash == hashEqual || f.isForked
+}
+
+// trustsTimelines is false while a rival's timeline matches this node's. Another voter's then cannot show whose history it has.
+func (t *transport) trustsTimelines() bool {
+	return !slices.ContainsFunc(votersOf(t.inbox.raft), t.inbox.rivals.hasHidden)
 }
 
 // mustSpare reports whether a follower may have a rival's history, and that may be the majority's. While no rival is known,
 // every follower may catch up, or no cluster of an earlier release could be upgraded.
 func (t *transport) mustSpare(id raft.ServerID, term uint64) bool {
 	f := t.follower(id, term)
-	if f.supportsLeader() {
+	if f.supportsLeader(t.trustsTimelines()) {
 		return false
 	}
 
@@ -111,6 +120,7 @@ func (t *transport) hasRivalVoter() bool {
 
 // checkReplaceable returns errUndecided if a snapshot could overwrite the majority's history. Raft may send one before any entries,
 // and the follower may have changed since its last report. So the follower first compares the timelines.
+// If that follower has another history, and may be replaced, it marks the snapshot with forkCounted.
 func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, snapshot *raft.InstallSnapshotRequest) error {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader:    snapshot.RPCHeader,
@@ -126,8 +136,18 @@ func (t *transport) checkReplaceable(id raft.ServerID, addr raft.ServerAddress, 
 	if t.mustSpare(id, snapshot.Term) {
 		return errUndecided
 	}
+
+	if t.follower(id, snapshot.Term).isForked {
+		*censusField(snapshot) = []byte(forkCounted)
+	}
 	return nil
 }
+
+// forkCounted marks a snapshot whose sender knows that the follower has another history, and has decided to replace it.
+const forkCounted = "\x00\x02"
+
+// censusField returns the field that carries forkCounted.
+func censusField(req *raft.InstallSnapshotRequest) *[]byte { return &req.Leader }
 
 // Outvoted reports whether most voters share another history than this leader's. It must then let them elect one of their own.
 func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).isOutvoted() }

@@ -19,6 +19,9 @@ type Report struct {
 	Unwritable *health.Fault `json:"unwritable,omitempty"`
 	Fork       []byte        `json:"fork,omitempty"` // its timeline, if that contradicts the leader's; c61b628d omits it
 
+	// IsForkHidden means that Fork matches the leader's timeline after all. The leader's snapshot has contradicted its data.
+	IsForkHidden bool `json:"fork_hidden,omitempty"`
+
 	// SameHistory means that its timeline matches the one in the request, and reaches back as far. c61b628d omits it.
 	SameHistory bool `json:"same_history,omitempty"`
 }
@@ -75,9 +78,9 @@ func (t *transport) recordResponse(id raft.ServerID, req *raft.AppendEntriesRequ
 		f.heard = time.Now()
 
 		if _, isRival := f.rivalHistory(); isRival {
-			t.inbox.rivals.add(id, t.inbox.raft.LastIndex())
+			t.inbox.rivals.add(id, rival{IsHidden: f.report.IsForkHidden, seenAt: t.inbox.raft.LastIndex()})
 		} else {
-			t.inbox.rivals.remove(id)
+			t.inbox.rivals.recordMatchingTimeline(id)
 		}
 
 		if resp.Success {

@@ -9,7 +9,7 @@ import (
 // A rival that stayed on record would keep a lagging voter from its snapshot in a later outage.
 func TestOnlyALaterEqualHashClearsARival(t *testing.T) {
 	rivals := loadRivals(raft.NewInmemStore(), 0)
-	rivals.add("a", 10)
+	rivals.add("a", rival{seenAt: 10})
 
 	rivals.recordEqual("a", 10)
 	if !rivals.has("a") {

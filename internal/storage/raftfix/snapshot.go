@@ -43,6 +43,11 @@ func (in *inbox) receive(rpc raft.RPC, req raft.InstallSnapshotRequest) {
 		result <- raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: term}}
 		return
 	}
+	if in.awaitsCensus(&req) {
+		body.Close()
+		result <- raft.RPCResponse{Error: errOtherHistory}
+		return
+	}
 
 	received, err := in.snapshots.Receive(stallReader{body, in.stopped})
 	body.Close()
@@ -51,16 +56,24 @@ func (in *inbox) receive(rpc raft.RPC, req raft.InstallSnapshotRequest) {
 		return
 	}
 
+	outcome := in.queueInstall(req, received)
+	received.Discard() // here, because it may wait for the disk
+	result <- outcome
+}
+
+// queueInstall has the goroutine that checks requests run install, and waits for it.
+func (in *inbox) queueInstall(req raft.InstallSnapshotRequest, received Received) raft.RPCResponse {
+	result := make(chan raft.RPCResponse, 1)
 	install := func() {
 		resp, err := in.install(req, received)
-		received.Discard()
 		result <- raft.RPCResponse{Response: resp, Error: err}
 	}
+
 	select {
 	case in.installs <- install:
+		return <-result
 	case <-in.stopped:
-		received.Discard()
-		result <- raft.RPCResponse{Error: errStopped}
+		return raft.RPCResponse{Error: errStopped}
 	}
 }
 
@@ -86,7 +99,10 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 
 	// A timeline may be too short to show a fork. The leader learns of this one from the next response, and counts it.
 	if !forked && received.ContradictsState() {
-		in.history.recordFork(req.Term)
+		in.history.recordHiddenFork(req.Term)
+		forked = true
+	}
+	if in.awaitsCensus(&req) {
 		return nil, errOtherHistory
 	}
 
@@ -103,6 +119,11 @@ func (in *inbox) install(req raft.InstallSnapshotRequest, received Received) (*r
 		return in.replaceFork(req, received, included)
 	}
 	return in.restore(req, received, included)
+}
+
+// awaitsCensus reports whether the leader sent a snapshot without knowing of a hidden fork. An earlier release never knows.
+func (in *inbox) awaitsCensus(req *raft.InstallSnapshotRequest) bool {
+	return in.history.hasHiddenFork(req.Term) && string(*censusField(req)) != forkCounted
 }
 
 // repairsState reports whether this node's state is damaged, and a snapshot that ends at end costs it no acknowledged entry.

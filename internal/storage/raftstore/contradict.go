@@ -18,14 +18,12 @@ func (h *home) findContradicted(received *state) *state {
 	defer current.release()
 
 	isContradicted, err := h.compareStates(current, received)
-	if err != nil { // the snapshot may be the cure for that
+	if err != nil && h.stateDamage() == nil { // the snapshot may be the cure, so it is not refused
 		h.logger.Warn("cannot compare this node's data with the leader's snapshot", "error", err)
 	}
 	if !isContradicted {
 		return nil
 	}
-
-	h.logger.Error("the leader's snapshot is from another history than this node's data; run 'vault operator doctor'")
 	return current
 }
 

@@ -22,7 +22,7 @@ func dropExtensions(message any) {
 		//lint:ignore SA1019 it carries the timeline
 		m.Candidate = nil
 	case *raft.InstallSnapshotRequest:
-		m.Peers = nil
+		m.Peers, m.Leader = nil, nil
 	case *raft.AppendEntriesResponse:
 		m.Addr = nil
 	case *raft.RequestPreVoteResponse:
@@ -196,10 +196,7 @@ func TestVoterWithAShortTimelineCountsByItsHash(t *testing.T) {
 // A snapshot would make that voter repeat the leader's data, and so decide the dispute.
 func TestLaggingVoterWithAShortTimelineKeepsItsData(t *testing.T) {
 	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
-		for range 5 {
-			s.awaitLeader(t) // writes
-		}
-		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+		s.writeAndPurge(t)
 
 		good.upgrade(t)
 		short.upgrade(t)
@@ -212,10 +209,7 @@ func TestLaggingVoterWithAShortTimelineKeepsItsData(t *testing.T) {
 
 func TestLaggingVoterKeepsItsDataWhileTheRivalIsDown(t *testing.T) {
 	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
-		for range 5 {
-			s.awaitLeader(t) // writes
-		}
-		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+		s.writeAndPurge(t)
 
 		good.upgrade(t)
 		good.stop()
@@ -229,10 +223,7 @@ func TestLaggingVoterKeepsItsDataWhileTheRivalIsDown(t *testing.T) {
 // No node knows of a dispute, so only the snapshot's own data can show it.
 func TestLaggingVoterKeepsItsDataWhileAnUnknownRivalIsDown(t *testing.T) {
 	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
-		for range 5 {
-			s.awaitLeader(t) // writes
-		}
-		noError(t, raftstore.PurgeLog(odd.running.Load().store))
+		s.writeAndPurge(t)
 
 		good.stop()
 		short.upgrade(t)
@@ -245,27 +236,6 @@ func TestLaggingVoterKeepsItsDataWhileAnUnknownRivalIsDown(t *testing.T) {
 			wantMajorityWrite(t, n)
 		}
 		noError(t, s.converge())
-	})
-}
-
-// The voter confirms all that the leader knows, so it counts for the leader until it has seen the snapshot.
-func TestLaggingVoterKeepsItsDataIfTheLeadersTimelineIsShortToo(t *testing.T) {
-	withShortTimeline(t, func(t *testing.T, s *simulation, odd, good, short *simNode) {
-		noError(t, raftstore.PurgeLog(odd.running.Load().store))
-		odd.stop()
-		noError(t, raftstore.DropTimeline(odd.disk))
-		odd.upgrade(t)
-
-		s.mustLead(t, odd)
-		for range 5 {
-			s.awaitLeader(t) // writes
-		}
-		noError(t, raftstore.PurgeLog(odd.running.Load().store))
-
-		good.stop()
-		short.upgrade(t)
-		time.Sleep(time.Minute)
-		wantMajorityWrite(t, short)
 	})
 }
 
@@ -344,9 +314,7 @@ func runShortTimeline(t *testing.T, seed uint64, test shortTimelineTest) (diverg
 	good, short := s.nodes[followers[0]], s.nodes[followers[1]]
 
 	time.Sleep(time.Second)
-	noError(t, raftstore.PurgeLog(short.running.Load().store))
-	short.stop()
-	noError(t, raftstore.DropTimeline(short.disk))
+	short.stopWithoutTimeline(t)
 	odd.isEarlierRelease.Store(false)
 
 	test(t, s, odd, good, short)

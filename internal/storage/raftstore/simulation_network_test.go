@@ -51,6 +51,8 @@ type simNetwork struct {
 	sim    *simulation
 	closed chan struct{}
 
+	snapshotDelay atomic.Int64 // how long each transfer takes
+
 	mu           sync.Mutex
 	disturbances []*disturbance
 }
@@ -259,7 +261,7 @@ func (t *simTransport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, r
 	sim := t.process.sim
 	body := func() io.Reader {
 		if !sim.faulty.Load() || sim.oneIn(2) {
-			return bytes.NewReader(stream)
+			return io.MultiReader(simGap{sim.network, time.Duration(sim.network.snapshotDelay.Load())}, bytes.NewReader(stream))
 		}
 
 		half := sim.below(int64(len(stream)))
