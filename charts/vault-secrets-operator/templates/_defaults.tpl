@@ -8,7 +8,7 @@ The upgrade checks must tell a dropped value from an explicit one, so defaultsRe
 {{- $given := toJson .Values | fromJson -}}
 {{- include "vso.defaults.restore" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml) "path" "") -}}
 {{- $_ := set .Values "defaultsRestored" (dict "given" $given) -}}
-{{- include "strongroom.nulls.refuse" (dict "paths" (include "vso.nulls.ambiguous" .) "root" .) -}}
+{{- include "vso.nulls.check" . -}}
 {{- end -}}
 {{- end -}}
 

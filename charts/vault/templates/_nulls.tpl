@@ -1,27 +1,36 @@
 {{/*
-Values for which null gave different working results in different releases. Either meaning would silently change somebody's cluster, so they are refused.
-A value is listed only while it has an effect. It is not listed if the other result was an error, a broken object, or the same after Kubernetes' defaults.
+Values for which null gave different working results in different releases. Those that change TLS, Services or permissions are refused.
+The others have the meaning of b1d21557, with a warning.
 
+A value is listed only while it has an effect. It is not listed if the other result was an error, a broken object, or the same after Kubernetes' defaults.
 With --reuse-values, a key that the earlier chart lacked looks like a null. So never list a value that is new.
 */}}
 {{- define "vault.nulls.check" -}}
-{{- $given := .Values.defaultsRestored.given -}}
-{{- $server := $given.server | default dict -}}
-{{- /* Every release has some of these defaults. Without them, the values are reused from another chart, which may lack any key. */ -}}
-{{- $hasOurDefaults := or ($server.tls).renewSchedule ($server.peerUnseal).expirationSeconds (eq (toString $given.confirmRevision) "0") -}}
-
-{{- if or .Release.IsInstall $hasOurDefaults -}}
+{{- if include "vault.nulls.areVisible" . -}}
   {{- $paths := include "vault.nulls.access" . -}}
-  {{- /* For the other values, all releases that have the recommended set-up agree on the default. */ -}}
-  {{- if not .Values.recommended -}}
-    {{- $paths = print $paths (include "vault.nulls.server" .) -}}
-    {{- /* The first release had neither an injector nor a CSI provider, so its defaults lack their keys. */ -}}
-    {{- if or .Release.IsInstall ($given.injector).leaderElector (($given.csi).livenessProbe).successThreshold -}}
-      {{- $paths = print $paths (include "vault.nulls.injector" .) (include "vault.nulls.csi" .) -}}
-    {{- end -}}
-  {{- end -}}
+  {{- /* All releases that have the recommended set-up agree on the other values. */ -}}
+  {{- if not .Values.recommended }}{{ $paths = print $paths (include "vault.nulls.network" .) }}{{ end -}}
   {{- include "strongroom.nulls.refuse" (dict "paths" $paths "root" .) -}}
 {{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.warnings" -}}
+{{- if and (include "vault.nulls.areVisible" .) (not .Values.recommended) -}}
+  {{- $given := .Values.defaultsRestored.given -}}
+  {{- $paths := include "vault.nulls.server" . -}}
+  {{- /* The first release had neither an injector nor a CSI provider, so its defaults lack their keys. */ -}}
+  {{- if or .Release.IsInstall ($given.injector).leaderElector (($given.csi).livenessProbe).successThreshold -}}
+    {{- $paths = print $paths (include "vault.nulls.injector" .) (include "vault.nulls.csi" .) -}}
+  {{- end -}}
+  {{- include "strongroom.nulls.warnings" (dict "paths" $paths "root" .) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* "true" unless the values are reused from another chart, which may lack any key. Every release has some of these defaults. */}}
+{{- define "vault.nulls.areVisible" -}}
+{{- $given := .Values.defaultsRestored.given -}}
+{{- $server := $given.server | default dict -}}
+{{- if or .Release.IsInstall ($server.tls).renewSchedule ($server.peerUnseal).expirationSeconds (eq (toString $given.confirmRevision) "0") }}true{{ end -}}
 {{- end -}}
 
 {{- define "vault.nulls.access" -}}
@@ -45,29 +54,12 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
 {{- end -}}
 {{- end -}}
 
-{{- define "vault.nulls.server" -}}
+{{- define "vault.nulls.network" -}}
 {{- $server := .Values.server -}}
 {{- $mode := include "vault.mode" . -}}
-{{- $switches := list $server.enabled .Values.injector.enabled .Values.csi.enabled .Values.csi.driver.enabled .Values.ui.enabled -}}
-{{- if eq $mode "standalone" }}{{ $switches = append $switches $server.standalone.enabled }}{{ end -}}
-{{- if eq $mode "external" }}{{ $switches = rest $switches }}{{ end -}}
-{{- if has "-" $switches }} global.enabled{{ end -}}
-
-{{- if include "vault.runs" . }} server.enabled server.podManagementPolicy server.readinessProbe.enabled server.service.enabled
-  {{- if eq $mode "standalone" }} server.standalone.enabled{{ end -}}
-  {{- if include "vault.persistent" (dict "storage" "data" "root" .) }} server.dataStorage.enabled{{ end -}}
-  {{- $needsBudget := or (gt (int $server.ha.replicas) 2) (not (kindIs "invalid" $server.ha.disruptionBudget.maxUnavailable)) -}}
-  {{- if and (eq $mode "ha") $needsBudget }} server.ha.disruptionBudget.enabled{{ end -}}
+{{- if include "vault.runs" . }} server.service.enabled
   {{- if include "vault.serviceDiscovery" . }} server.serviceAccount.serviceDiscovery.enabled{{ end -}}
-  {{- if $server.peerUnseal.enabled }} server.peerUnseal.expirationSeconds{{ end -}}
-  {{- if $server.readinessProbe.enabled }}{{ include "vault.nulls.probe" "server.readinessProbe" }}{{ end -}}
-  {{- if $server.livenessProbe.enabled }}{{ include "vault.nulls.probe" "server.livenessProbe" }}{{ end -}}
-  {{- if and $server.livenessProbe.enabled (not $server.livenessProbe.execCommand) }} server.livenessProbe.path{{ end -}}
   {{- if and .Values.global.openshift $server.route.enabled }} server.route.tls server.route.tls.termination{{ end -}}
-
-  {{- /* A null tag meant "latest", which only the user's own repository can have. */ -}}
-  {{- if not (include "vault.image.resolve" (dict "value" "server.image" "root" .) | fromJson).inherited }} server.image.tag{{ end -}}
-  {{- include "vault.nulls.pullPolicy" (dict "value" "server.image" "root" .) -}}
 
   {{- if $server.service.enabled }} server.service.publishNotReadyAddresses server.service.instanceSelector.enabled
     {{- if eq $mode "ha" }} server.service.active.enabled server.service.standby.enabled{{ end -}}
@@ -78,6 +70,30 @@ With --reuse-values, a key that the earlier chart lacked looks like a null. So n
   {{- if $server.tls.enabled }} server.tls.source
     {{- if eq $server.tls.source "certManager" }} server.tls.duration server.tls.renewBefore{{ end -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "vault.nulls.server" -}}
+{{- $server := .Values.server -}}
+{{- $mode := include "vault.mode" . -}}
+{{- $switches := list $server.enabled .Values.injector.enabled .Values.csi.enabled .Values.csi.driver.enabled .Values.ui.enabled -}}
+{{- if eq $mode "standalone" }}{{ $switches = append $switches $server.standalone.enabled }}{{ end -}}
+{{- if eq $mode "external" }}{{ $switches = rest $switches }}{{ end -}}
+{{- if has "-" $switches }} global.enabled{{ end -}}
+
+{{- if include "vault.runs" . }} server.enabled server.podManagementPolicy server.readinessProbe.enabled
+  {{- if eq $mode "standalone" }} server.standalone.enabled{{ end -}}
+  {{- if include "vault.persistent" (dict "storage" "data" "root" .) }} server.dataStorage.enabled{{ end -}}
+  {{- $needsBudget := or (gt (int $server.ha.replicas) 2) (not (kindIs "invalid" $server.ha.disruptionBudget.maxUnavailable)) -}}
+  {{- if and (eq $mode "ha") $needsBudget }} server.ha.disruptionBudget.enabled{{ end -}}
+  {{- if $server.peerUnseal.enabled }} server.peerUnseal.expirationSeconds{{ end -}}
+  {{- if $server.readinessProbe.enabled }}{{ include "vault.nulls.probe" "server.readinessProbe" }}{{ end -}}
+  {{- if $server.livenessProbe.enabled }}{{ include "vault.nulls.probe" "server.livenessProbe" }}{{ end -}}
+  {{- if and $server.livenessProbe.enabled (not $server.livenessProbe.execCommand) }} server.livenessProbe.path{{ end -}}
+
+  {{- /* A null tag meant "latest", which only the user's own repository can have. */ -}}
+  {{- if not (include "vault.image.resolve" (dict "value" "server.image" "root" .) | fromJson).inherited }} server.image.tag{{ end -}}
+  {{- include "vault.nulls.pullPolicy" (dict "value" "server.image" "root" .) -}}
 
   {{- if or .Values.serverTelemetry.serviceMonitor.enabled .Values.global.serverTelemetry.prometheusOperator }}
     serverTelemetry.serviceMonitor.interval serverTelemetry.serviceMonitor.scrapeTimeout

@@ -5,26 +5,33 @@ package charts
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// ambiguousNulls are the values on whose null the releases disagree, with the values of allFeatures.
-var ambiguousNulls = map[chart]string{
-	vault: `global.enabled server.enabled server.authDelegator.enabled server.dataStorage.enabled server.ha.disruptionBudget.enabled
-		server.podManagementPolicy server.peerUnseal.expirationSeconds server.tls.source server.serviceAccount.serviceDiscovery.enabled
-		server.service.enabled server.service.active.enabled server.service.standby.enabled server.service.instanceSelector.enabled
-		server.service.publishNotReadyAddresses ui.publishNotReadyAddresses server.readinessProbe.enabled server.livenessProbe.path
-		serverTelemetry.serviceMonitor.interval serverTelemetry.serviceMonitor.scrapeTimeout
-		injector.agentDefaults injector.webhook injector.webhook.matchPolicy injector.webhook.objectSelector injector.webhook.timeoutSeconds
-		injector.readinessProbe.failureThreshold injector.readinessProbe.periodSeconds injector.readinessProbe.timeoutSeconds` +
-		probeFields("server.readiness", "server.liveness", "injector.liveness", "injector.startup", "csi.readiness", "csi.liveness"),
+// The releases disagree on these nulls, with the values of allFeatures.
+var (
+	refusedNulls = map[chart]string{
+		vault: `server.authDelegator.enabled server.tls.source server.serviceAccount.serviceDiscovery.enabled
+			server.service.enabled server.service.active.enabled server.service.standby.enabled server.service.instanceSelector.enabled
+			server.service.publishNotReadyAddresses ui.publishNotReadyAddresses`,
+		operatorChart: "controller.serviceAccount.create hooks.upgradeCRDs.enabled",
+	}
 
-	operatorChart: `controller.serviceAccount.create controller.manager.resources controller.podSecurityContext controller.securityContext
-		controller.terminationGracePeriodSeconds hooks.resources hooks.upgradeCRDs.enabled hooks.upgradeCRDs.backoffLimit tests.enabled
-		telemetry.alerts.outageFor telemetry.alerts.problemFor telemetry.dashboard.labels
-		telemetry.serviceMonitor.interval telemetry.serviceMonitor.scrapeTimeout`,
-}
+	warnedNulls = map[chart]string{
+		vault: `global.enabled server.enabled server.dataStorage.enabled server.ha.disruptionBudget.enabled
+			server.podManagementPolicy server.peerUnseal.expirationSeconds server.readinessProbe.enabled server.livenessProbe.path
+			serverTelemetry.serviceMonitor.interval serverTelemetry.serviceMonitor.scrapeTimeout
+			injector.agentDefaults injector.webhook injector.webhook.matchPolicy injector.webhook.objectSelector injector.webhook.timeoutSeconds
+			injector.readinessProbe.failureThreshold injector.readinessProbe.periodSeconds injector.readinessProbe.timeoutSeconds` +
+			probeFields("server.readiness", "server.liveness", "injector.liveness", "injector.startup", "csi.readiness", "csi.liveness"),
+		operatorChart: `controller.manager.resources controller.podSecurityContext controller.securityContext
+			controller.terminationGracePeriodSeconds hooks.resources hooks.upgradeCRDs.backoffLimit tests.enabled
+			telemetry.alerts.outageFor telemetry.alerts.problemFor telemetry.dashboard.labels
+			telemetry.serviceMonitor.interval telemetry.serviceMonitor.scrapeTimeout`,
+	}
+)
 
 func probeFields(probes ...string) (paths string) {
 	for _, probe := range probes {
@@ -49,21 +56,26 @@ telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts:
 `)
 }
 
-// expectNullsRefused empties all paths of one depth together, because they cannot contain each other.
-func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths string) {
-	byDepth := map[int][]string{}
+// groupByDepth returns paths that can be emptied together, because they cannot contain each other.
+func groupByDepth(paths string) map[int][]string {
+	groups := map[int][]string{}
 	for path := range strings.FieldsSeq(paths) {
 		depth := strings.Count(path, ".")
-		byDepth[depth] = append(byDepth[depth], path)
+		groups[depth] = append(groups[depth], path)
 	}
+	return groups
+}
 
-	for _, group := range byDepth {
-		values := given
-		for _, path := range group {
-			values = withValue(values, strings.Split(path, "."), nil)
-		}
+func withAll(values map[string]any, paths []string, value any) map[string]any {
+	for _, path := range paths {
+		values = withValue(values, strings.Split(path, "."), value)
+	}
+	return values
+}
 
-		result := renderValues(t, c, values)
+func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths string) {
+	for _, group := range groupByDepth(paths) {
+		result := renderValues(t, c, withAll(given, group, nil))
 		for _, path := range group {
 			if !strings.Contains(result, "  - "+path+" (") {
 				t.Errorf("an empty %s is not refused by name: %.500s", path, result)
@@ -72,19 +84,42 @@ func expectNullsRefused(t *testing.T, c chart, given map[string]any, paths strin
 	}
 }
 
-func TestNullsRefused(t *testing.T) {
+// expectNullsWarned expects what b1d21557 rendered: the defaults, but no tests.
+func expectNullsWarned(t *testing.T, c chart, given map[string]any, paths string) {
+	for _, group := range groupByDepth(paths) {
+		meant := withAll(given, group, omitted{})
+		if slices.Contains(group, "tests.enabled") {
+			meant = withAll(meant, []string{"tests.enabled"}, false)
+		}
+
+		want, _ := splitWarnings(t, renderValues(t, c, meant))
+		got, warnings := splitWarnings(t, renderValues(t, c, withAll(given, group, nil)))
+		if line, got, want := firstDifference(got, want); line > 0 {
+			t.Errorf("with empty %s, line %d is\n%s\nwant\n%s", group, line, got, want)
+		}
+
+		for _, path := range group {
+			if !strings.Contains(warnings, path+": is empty") {
+				t.Errorf("no warning names the empty %s:\n%s", path, warnings)
+			}
+		}
+	}
+}
+
+func TestAmbiguousNulls(t *testing.T) {
 	t.Parallel()
-	for c, paths := range ambiguousNulls {
-		expectNullsRefused(t, c, c.allFeatures(t), paths)
+	for _, c := range []chart{vault, operatorChart} {
+		expectNullsRefused(t, c, c.allFeatures(t), refusedNulls[c])
+		expectNullsWarned(t, c, c.allFeatures(t), warnedNulls[c])
 	}
 }
 
 // These nulls matter only with other switches. TestVaultEmptyValues and TestOperatorEmptyValues show that they are accepted otherwise.
-func TestNullsRefusedInOtherModes(t *testing.T) {
+func TestAmbiguousNullsInOtherModes(t *testing.T) {
 	t.Parallel()
 	for given, paths := range map[string]string{
-		"server: {dev: {enabled: true}, image: {repository: example.com/own}}":   "server.dev.devRootToken server.image.tag",
-		"server: {extraArgs: -config=/own.hcl, image: {tag: latest}}":            "server.standalone.config server.standalone.enabled server.image.pullPolicy",
+		"server: {dev: {enabled: true}}":                                         "server.dev.devRootToken",
+		"server: {extraArgs: -config=/own.hcl}":                                  "server.standalone.config",
 		"{recommended: true, server: {extraArgs: -config=/own.hcl}}":             "server.ha.raft.config",
 		"server: {tls: {enabled: true, source: certManager}}":                    "server.tls.duration server.tls.renewBefore",
 		"{global: {openshift: true}, server: {route: {enabled: true}}}":          "server.route.host server.route.tls server.route.tls.termination",
@@ -93,8 +128,11 @@ func TestNullsRefusedInOtherModes(t *testing.T) {
 		expectNullsRefused(t, vault, parseValues(t, given), paths)
 	}
 
-	given := parseValues(t, "{defaultAuthMethod: {enabled: true, method: jwt}, controller: {manager: {image: {tag: latest}}}}")
-	expectNullsRefused(t, operatorChart, given, "defaultAuthMethod.mount controller.manager.image.pullPolicy")
+	expectNullsWarned(t, vault, parseValues(t, "server: {image: {repository: example.com/own}}"), "server.image.tag")
+	expectNullsWarned(t, vault, parseValues(t, "server: {image: {tag: latest}}"), "server.standalone.enabled server.image.pullPolicy")
+
+	given := parseValues(t, "{defaultAuthMethod: {enabled: true, method: jwt, jwt: {role: app}}, controller: {manager: {image: {tag: latest}}}}")
+	expectNullsWarned(t, operatorChart, given, "defaultAuthMethod.mount controller.manager.image.pullPolicy")
 }
 
 // Other values leave these nulls without effect, so all releases agree on the result.

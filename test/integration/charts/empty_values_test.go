@@ -21,7 +21,7 @@ func TestOperatorEmptyValues(t *testing.T) {
 		"controller.manager.resources.*", "hooks.resources.*", "telemetry.dashboard.labels.*")
 }
 
-// testEmptyValues empties every value and every section that values.yaml or the schema names, except ambiguousNulls.
+// testEmptyValues empties every value and every section that values.yaml or the schema names, except the ambiguous ones.
 // The chart must render as if the value were left out. The paths in removable, where a final * stands for all keys below,
 // are the documented exceptions: emptying them must change the result.
 func testEmptyValues(t *testing.T, c chart, removable ...string) {
@@ -45,7 +45,7 @@ func testEmptyValues(t *testing.T, c chart, removable ...string) {
 	// Rendering is slow, so values that should change nothing are emptied together. Those of one depth cannot contain each other.
 	byDepth := map[int]map[string]any{}
 	for _, path := range valuePaths(t, c) {
-		if slices.Contains(strings.Fields(ambiguousNulls[c]), path) {
+		if slices.Contains(strings.Fields(refusedNulls[c]+" "+warnedNulls[c]), path) {
 			continue
 		}
 		names := strings.Split(path, ".")
