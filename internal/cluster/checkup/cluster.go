@@ -112,7 +112,12 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		} else if known {
 			facts.Autopilot = doctor.Warning
 		}
-		requests.Go(func() { askMember(ctx, m, facts, maxAge) })
+		requests.Go(func() {
+			askMember(ctx, m, facts, maxAge)
+			if known := m.Store.FollowerFault(s.ID); known.HasKind(health.DataForked) { // the node itself may not know
+				facts.Fault = cmp.Or(facts.Fault, known)
+			}
+		})
 	}
 	requests.Wait()
 

@@ -31,7 +31,10 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 	if m == nil {
 		return
 	}
-	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || st.Fault.HasKind(health.DataForked))
+
+	leadsInDispute := m.Term() != 0 && m.Store.IsHistoryDisputed()
+	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || st.Fault.HasKind(health.DataForked) || leadsInDispute)
+
 	s := m.Store.Stats()
 	emit("raft_storage.stats.applied_index", float64(s.AppliedIndex))
 	emit("raft_storage.stats.commit_index", float64(s.CommitIndex))

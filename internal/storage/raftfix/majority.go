@@ -156,3 +156,9 @@ func (n *Node) Outvoted() bool { return n.transport.takeCensus(n.CurrentTerm()).
 func (n *Node) Undecided() bool {
 	return n.transport.hasRivalVoter() && n.transport.takeCensus(n.CurrentTerm()).mayBeOutvoted()
 }
+
+// IsUndecidedRival reports whether this node leads, and id last showed another history, which most voters may share.
+// That node may have forgotten it, or be down.
+func (n *Node) IsUndecidedRival(id raft.ServerID) bool {
+	return n.transport.inbox.rivals.has(id) && n.State() == raft.Leader && n.Undecided()
+}

@@ -33,17 +33,25 @@ func (s *Store) LeadsWithoutQuorum() bool {
 	return errors.Is(context.Cause(s.commits.blocked()), ErrNoQuorum) && s.raft.State() == raft.Leader
 }
 
-// FollowerFault returns why a follower of this leader stores no entries, if it has just reported that.
+// FollowerFault returns why a follower of this leader stores no entries, if it has just reported that, or a dispute is open.
 func (s *Store) FollowerFault(id string) *health.Fault {
+	if s.raft.IsUndecidedRival(raft.ServerID(id)) {
+		return forkFault(id)
+	}
+
 	report, heard := s.raft.LastReport(raft.ServerID(id))
 	if time.Since(heard) > reportMaxAge {
 		return nil
 	}
 
 	if report.Unwritable == nil && s.raft.HasForked(raft.ServerID(id)) { // c61b628d says so nowhere else
-		return &health.Fault{Kind: health.DataForked, NodeID: id, Message: errForked.Error()}
+		return forkFault(id)
 	}
 	return report.Unwritable
+}
+
+func forkFault(id string) *health.Fault {
+	return &health.Fault{Kind: health.DataForked, NodeID: id, Message: errForked.Error()}
 }
 
 // IsHistoryDisputed reports whether a voter has another history than this leader's, which most voters may share.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
@@ -63,8 +64,12 @@ func TestHiddenForkOutlastsTheFollowersRestart(t *testing.T) {
 		s.network.snapshotDelay.Store(int64(time.Hour))
 		short.upgrade(t)
 
-		if !odd.running.Load().store.IsHistoryDisputed() {
+		leader := odd.running.Load().store
+		if !leader.IsHistoryDisputed() {
 			t.Errorf("%s would let a new voter decide between the histories", odd.id)
+		}
+		if fault := leader.FollowerFault(string(short.id)); !fault.HasKind(health.DataForked) {
+			t.Errorf("the doctor would report %v", fault)
 		}
 	})
 }

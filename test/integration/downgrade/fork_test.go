@@ -31,10 +31,11 @@ func TestVotersStayWhileAForkIsUndecided(t *testing.T) {
 	c := startForked(t, "b1d21557")
 	client, err := c.leader.Client(c.Keys.Root)
 	c.must(err)
-	poll.Until(t, "the leader knows of the fork", func() bool {
+	reportsMismatch := func() bool {
 		report, _ := client.Logical().Read("sys/doctor")
 		return report != nil && strings.Contains(fmt.Sprint(report.Data), "data_mismatch")
-	})
+	}
+	poll.Until(t, "the leader knows of the fork", reportsMismatch)
 
 	wantRefusal := func(change string, err error) {
 		t.Helper()
@@ -61,6 +62,7 @@ func TestVotersStayWhileAForkIsUndecided(t *testing.T) {
 	_, err = c.Leader(t.Context())
 	c.must(err)
 	wantRefusal("join", c.Unseal(t.Context(), c.spare))
+	poll.Until(t, "the doctor reports the fork of a node that is down", reportsMismatch)
 
 	if c.hasSavedCopy(c.forked) {
 		t.Error("the forked node has given up its data")
