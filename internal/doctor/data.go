@@ -26,9 +26,9 @@ func (f Facts) checkData(c *Check) {
 
 	for _, m := range f.Members {
 		switch {
-		case m.Fault.HasKind(health.DataForked):
+		case m.isForked():
 			c.add(Critical, "data_mismatch", adviseForked,
-				"Node %s has a different history than the active node, so it only forwards requests, and no backup is pruned", m.ID)
+				"Node %s last showed a different history than the active node, so either may have wrong data, and no backup is pruned", m.ID)
 		case m.Data.Diverged:
 			c.add(Critical, "data_mismatch", f.adviseDiverged(m),
 				"Node %s holds different data than the majority, so it only forwards requests, and no backup is pruned", m.ID)
@@ -142,8 +142,10 @@ func (f Facts) describeComparison() string {
 }
 
 func (m Member) hasMismatch() bool {
-	return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed || m.Fault.HasKind(health.DataForked)
+	return m.Data.Diverged || m.Data.Differs || m.Data.Unconfirmed || m.isForked()
 }
+
+func (m Member) isForked() bool { return m.Data.Forked || m.Fault.HasKind(health.DataForked) }
 
 func (m Member) savedData() *SavedData {
 	if m.Local == nil {

@@ -52,6 +52,7 @@ type Data struct {
 	Equal      bool // to the active node's, at the last comparison
 	Differs    bool // from the active node's
 	Diverged   bool // it knows that a majority holds other data
+	Forked     bool // it last showed another history to the active node; it may have forgotten that, or be down
 	Unreadable bool // it could not compute its digest
 
 	// Unconfirmed is set only for the active node. A node that differed from it is gone, and no majority has decided between them.

@@ -88,6 +88,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		facts := &all[i]
 		*facts = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
 		facts.Data.Differs = slices.Contains(verdict.Differs, s.ID)
+		facts.Data.Forked = m.Store.FollowerFault(s.ID).HasKind(health.DataForked)
 		facts.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
 		if m.Port != nil {
 			facts.Address = s.Address
@@ -112,12 +113,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		} else if known {
 			facts.Autopilot = doctor.Warning
 		}
-		requests.Go(func() {
-			askMember(ctx, m, facts, maxAge)
-			if known := m.Store.FollowerFault(s.ID); known.HasKind(health.DataForked) { // the node itself may not know
-				facts.Fault = cmp.Or(facts.Fault, known)
-			}
-		})
+		requests.Go(func() { askMember(ctx, m, facts, maxAge) })
 	}
 	requests.Wait()
 

@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // emitGauges emits a node's gauges, whatever its state.
@@ -32,8 +34,10 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 		return
 	}
 
-	leadsInDispute := m.Term() != 0 && m.Store.IsHistoryDisputed()
-	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || st.Fault.HasKind(health.DataForked) || leadsInDispute)
+	servers := m.Store.Servers()
+	isForked := func(s raftstore.Server) bool { return m.Store.FollowerFault(s.ID).HasKind(health.DataForked) }
+	knowsFork := st.Fault.HasKind(health.DataForked) || slices.ContainsFunc(servers, isForked)
+	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || knowsFork)
 
 	s := m.Store.Stats()
 	emit("raft_storage.stats.applied_index", float64(s.AppliedIndex))
@@ -44,8 +48,8 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 	if !s.LastContact.IsZero() {
 		emit("raft.leader.last_contact_ms", float64(time.Since(s.LastContact).Milliseconds()))
 	}
+
 	voters := 0
-	servers := m.Store.Servers()
 	for _, server := range servers {
 		if server.Voter {
 			voters++
