@@ -54,7 +54,10 @@ func TestFindings(t *testing.T) {
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Diverged = true }},
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Differs = true }},
 		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Kind: health.DataForked} }},
-		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Forked = true }},
+		{"critical data_mismatch", 3, func(_ *Facts, m *Member) { m.Data.Forked, m.Autopilot = true, Warning }},
+		{"critical data_mismatch, critical node_not_ready", 3, func(_ *Facts, m *Member) {
+			m.Data.Forked, m.Fault = true, &health.Fault{Kind: health.DiskFull}
+		}},
 		{"critical data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
 		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Message: "of an earlier release"} }},

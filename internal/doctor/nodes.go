@@ -82,6 +82,7 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorumText strin
 			"Node %s has a storage fault, so %s. It reports: %s", m.ID, quorumText, m.Fault.Message)
 	case m.defect() != "":
 		c.addEffect(m.defectCause(), severity, "node_not_ready", cmd.logs(m), "Node %s %s, so %s", m.ID, m.defect(), quorumText)
+	case m.Data.Forked: // data_mismatch says why it does not catch up
 	case m.Autopilot == Warning:
 		c.add(severity, "node_behind", cmd.logs(m), "Node %s has not caught up with the leader, so %s", m.ID, quorumText)
 	case !m.Voter && m.WantsVote:
