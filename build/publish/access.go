@@ -66,7 +66,8 @@ func (d destination) reportAnonymousPulls(ctx context.Context, artifacts []artif
 		fmt.Fprintln(out, "The images and charts can be pulled without a login.")
 		return
 	}
-	fmt.Fprintf(out, "Warning: these cannot be pulled without a login, so helm install would time out:\n  %s\n"+
-		"Make them public in the registry's settings, or give the nodes a login: see docs/guides/install.md#publish\n",
+	fmt.Fprintf(out, "Warning: these cannot be pulled without a login, so an installation needs one:\n  %s\n"+
+		"Make them public in the registry's settings. Otherwise Helm needs a login for the charts, and the nodes need a "+
+		"pull secret for the images: see docs/guides/install.md#publish\n",
 		strings.Join(failures, "\n  "))
 }

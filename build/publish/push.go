@@ -55,7 +55,7 @@ func (d destination) isPublished(ctx context.Context, a artifact) (bool, error) 
 	}
 
 	if existing.Digest != a.root.Digest {
-		return false, fmt.Errorf("%s already exists with different content, perhaps from another ARCH or Go version. "+
+		return false, fmt.Errorf("%s already exists with different content, perhaps from another ARCH, Go version or Git remote. "+
 			"No tag was changed. Add a commit, or set a higher VERSION", d.reference(a))
 	}
 	return true, nil
