@@ -9,6 +9,8 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -275,11 +277,7 @@ func TestSIGTERMOnAFrozenVolume(t *testing.T) {
 	s.volumes[n].Freeze()
 	s.must(syscall.Kill(n.PID(), syscall.SIGTERM))
 
-	// The kernel keeps a thread that waits for the disk, so nobody can reap the process yet.
-	poll.Until(t, "the main thread has exited", func() bool {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.PID()))
-		return err != nil || strings.Contains(string(stat), ") Z ")
-	})
+	poll.Until(t, "the server has exited", func() bool { return !hasLiveThread(n.PID()) })
 	for _, addr := range []string{strings.TrimPrefix(n.Addr, "http://"), n.ClusterAddr} {
 		if conn, err := net.Dial("tcp", addr); err == nil {
 			conn.Close()
@@ -292,6 +290,16 @@ func TestSIGTERMOnAFrozenVolume(t *testing.T) {
 	n.Kill()
 	s.must(n.Restart(t.Context()))
 	s.cure(health.DiskStalled, n)
+}
+
+// hasLiveThread ignores threads that wait for the disk, because the kernel keeps those after an exit. Any thread can be one,
+// including the main thread.
+func hasLiveThread(pid int) bool {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // the pattern is valid
+	return slices.ContainsFunc(files, func(file string) bool {
+		stat, err := os.ReadFile(file)
+		return err == nil && !strings.Contains(string(stat), ") Z ") && !strings.Contains(string(stat), ") D ")
+	})
 }
 
 func TestRestoreOnAFrozenVolume(t *testing.T) {
