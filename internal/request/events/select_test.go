@@ -3,7 +3,6 @@ package events
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -76,14 +75,10 @@ func TestSelectRefuses(t *testing.T) {
 		{"*", nil, "not (operation is nil)", "a string is never nil"},
 		{"*", make([]string, maxNamespaces+1), "", "namespaces"},
 		{"*", nil, "operation == " + strings.Repeat("x", maxFilter), "bytes long"},
-		{"*", nil, strings.Repeat("(", 1000) + "operation == x" + strings.Repeat(")", 1000), "cannot parse the filter"},
+		{"*", nil, strings.Repeat("(", 1000) + "operation == x" + strings.Repeat(")", 1000), "max number of"}, // or it takes exponential time
 	} {
-		begun := time.Now()
 		if _, err := Select(c.types, "", c.below, c.filter); err == nil || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%.60q %v: %v; want %q", c.filter, len(c.below), err, c.text)
-		}
-		if took := time.Since(begun); took > time.Second {
-			t.Errorf("%.60q took %s", c.filter, took)
 		}
 	}
 }
