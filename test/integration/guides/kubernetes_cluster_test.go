@@ -90,10 +90,16 @@ kubectl --kubeconfig=/run/operator.kubeconfig config set-context --current --use
 	proxy := httptest.NewServer(handler)
 	t.Cleanup(proxy.Close)
 
-	cmd := exec.Command(filepath.Join(s.server.BinDir, "strongroom-operator"), append(flags, "--kubeconfig=/run/operator.kubeconfig", "--log-format=text",
-		"--resolve=vault.vault:8200="+proxy.Listener.Addr().String(), "--metrics-bind-address=0", "--health-probe-bind-address=0")...)
-	operator, err := s.server.Run("operator", cmd)
+	kubeRunOperator(t, s, append(flags, "--resolve=vault.vault:8200="+proxy.Listener.Addr().String())...)
+}
+
+// kubeRunOperator runs the operator as a process, with the credentials in /run/operator.kubeconfig.
+func kubeRunOperator(t *testing.T, s *session, flags ...string) {
+	flags = append(flags, "--kubeconfig=/run/operator.kubeconfig", "--log-format=text",
+		"--metrics-bind-address=0", "--health-probe-bind-address=0")
+	operator, err := s.server.Run("operator", exec.Command(filepath.Join(s.server.BinDir, "strongroom-operator"), flags...))
 	check(t, err)
+
 	t.Cleanup(func() {
 		if err := operator.Stop(); err != nil {
 			t.Error(err)

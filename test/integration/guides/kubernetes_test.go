@@ -19,6 +19,7 @@ func kubernetesFixtures() map[string]fixture {
 		"guides/injector":          {kubeInstall, kubeInjectorSetup},
 		"guides/workloads":         {kubeInstall, kubeVolumesSetup},
 		"guides/kubernetes-engine": {kubeInstall, kubeEngineSetup},
+		"guides/second-cluster":    {kubeInstall, kubeSecondClusterSetup},
 		"guides/argo-cd-and-flux":  {func(t *testing.T) { conda.Require(t, sopsPackage) }, sopsSetup},
 	}
 }
