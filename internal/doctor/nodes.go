@@ -51,7 +51,8 @@ func (f Facts) checkNodes(c *Check) {
 
 func (m Member) isReady() bool {
 	isUp := m.Responds && !m.Sealed
-	return isUp && m.Autopilot != Warning && m.defect() == "" && !m.Data.Diverged
+	hasOtherData := m.Data.Diverged || m.Data.Forked
+	return isUp && m.Autopilot != Warning && m.defect() == "" && !hasOtherData
 }
 
 func (f Facts) adviseMoreNodes() string {

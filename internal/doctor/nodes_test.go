@@ -110,6 +110,30 @@ func TestOutageNamesThePodAndItsVolume(t *testing.T) {
 	}
 }
 
+func TestOutageReportsAForkBesideAVolume(t *testing.T) {
+	outage := health.Outage{Reason: health.NoActiveNode, Faults: []health.Fault{
+		{Kind: health.DataForked, NodeID: "rival"},
+		{Kind: health.DiskReadOnly, NodeID: "other", Unwritable: true},
+	}}
+
+	findings := Outage{Outage: outage}.Report(time.Now()).Check(Nodes).Findings
+	for code, node := range map[string]string{"data_mismatch": "rival", "volume_unwritable": "other"} {
+		if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Code == code && strings.Contains(f.Message, node) }) {
+			t.Errorf("no %s names %s: %+v", code, node, findings)
+		}
+	}
+}
+
+func TestRivalDoesNotCountAsReady(t *testing.T) {
+	f := healthy(5)
+	f.Members[1].Data.Forked = true
+	f.Members[2].Responds = false
+
+	if got := codes(Evaluate(f)); !strings.Contains(got, "critical node_unreachable") {
+		t.Errorf("with three of five voters ready, got %q", got)
+	}
+}
+
 func TestRunningMajorityNeedsNoQuorumRecovery(t *testing.T) {
 	outage := health.Outage{Reason: health.NoActiveNode, LeadsWithoutQuorum: true}
 	fix := Outage{Outage: outage}.Report(time.Now()).Check(Nodes).Findings[0].Fix

@@ -55,7 +55,7 @@ func (o Outage) Report(now time.Time) Report {
 	case hasNoLeader && isVolumeDown:
 		nodes.add(Critical, "no_leader", rerun, "There is no active node, because too few nodes are running and can write")
 	case hasNoLeader && o.hasFault(health.DataForked):
-		nodes.add(Critical, "data_mismatch", adviseForked, "There is no active node, because the running nodes have different histories")
+		nodes.add(Critical, "no_leader", rerun, "There is no active node, because the running nodes have different histories")
 	case hasNoLeader && o.hasFault(health.DiskFull):
 		nodes.add(Critical, "no_leader", rerun+"  # after you have freed space", "There is no active node")
 	case hasNoLeader && o.LeadsWithoutQuorum:
@@ -108,6 +108,9 @@ func (o Outage) reportFault(r Report, fault *health.Fault) {
 	case fault.IsVolumeDown():
 		fix := commands{namespace: o.Namespace}.remount(Member{Address: o.Addresses[fault.NodeID], Fault: fault})
 		r.Check(Nodes).add(Critical, "volume_unwritable", fix, "On node %s, %s", fault.NodeID, fault.Kind.Problem())
+	case fault.HasKind(health.DataForked):
+		r.Check(Nodes).add(Critical, "data_mismatch", adviseForked,
+			"Node %s last showed a different history than its leader, so either may have wrong data", fault.NodeID)
 	case fault.HasKind(health.DataDamaged):
 		r.Check(Power).add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook, "%s", fault.Message)
 	case fault.HasKind(health.DiskFull, health.AuditDiskFull):

@@ -88,7 +88,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		facts := &all[i]
 		*facts = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
 		facts.Data.Differs = slices.Contains(verdict.Differs, s.ID)
-		facts.Data.Forked = m.Store.FollowerFault(s.ID).HasKind(health.DataForked)
+		facts.Data.Forked = m.Store.IsForkedFollower(s.ID)
 		facts.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
 		if m.Port != nil {
 			facts.Address = s.Address
@@ -154,7 +154,7 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 
 	d.Fault = resp.Fault
 	if resp.Fault == nil && resp.StorageFault != "" {
-		d.Fault = cmp.Or(m.Store.FollowerFault(d.ID), &health.Fault{NodeID: d.ID, Message: resp.StorageFault})
+		d.Fault = &health.Fault{NodeID: d.ID, Message: resp.StorageFault}
 	}
 	if !d.Fault.IsVolumeDown() {
 		d.Local = &resp.Local

@@ -12,7 +12,8 @@ import (
 // An old snapshot may then be the last correct one. It asks the members, so it can take a second.
 func NeedsOldBackups(ctx context.Context, m *member.Member) bool {
 	v := m.Store.Verdict()
-	if v.Mismatch() || m.Store.IsHistoryDisputed() || m.Store.HasSavedData() {
+	isForked := m.Store.IsHistoryDisputed() || m.Store.HasForkedFollower()
+	if v.Mismatch() || isForked || m.Store.HasSavedData() {
 		return true
 	}
 	return len(findSavers(v.Savers, m.OtherMembers(), fetchReports(ctx, m))) > 0

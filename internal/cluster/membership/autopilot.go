@@ -100,7 +100,7 @@ func (p autopilotCluster) HasFault(id string) bool {
 	}
 
 	report, _ := p.a.reports.get(id)
-	return report.Fault != nil || p.m.Store.FollowerFault(id) != nil
+	return report.Fault != nil || p.m.Store.FollowerFault(id) != nil || p.m.Store.IsForkedFollower(id)
 }
 
 // CheckPromotion implements autopilot.Cluster.

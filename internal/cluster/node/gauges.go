@@ -2,14 +2,12 @@ package node
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // emitGauges emits a node's gauges, whatever its state.
@@ -34,9 +32,7 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 		return
 	}
 
-	servers := m.Store.Servers()
-	isForked := func(s raftstore.Server) bool { return m.Store.FollowerFault(s.ID).HasKind(health.DataForked) }
-	knowsFork := st.Fault.HasKind(health.DataForked) || slices.ContainsFunc(servers, isForked)
+	knowsFork := st.Fault.HasKind(health.DataForked) || m.Store.HasForkedFollower()
 	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || knowsFork)
 
 	s := m.Store.Stats()
@@ -49,6 +45,7 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 		emit("raft.leader.last_contact_ms", float64(time.Since(s.LastContact).Milliseconds()))
 	}
 
+	servers := m.Store.Servers()
 	voters := 0
 	for _, server := range servers {
 		if server.Voter {

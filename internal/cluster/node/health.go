@@ -79,6 +79,12 @@ func (n *Node) Outage(reason health.Reason, seen ...*health.Fault) health.Outage
 				fault = cmp.Or(fault, other)
 			}
 		}
+
+		// A fork does not replace the member's other fault, because each has its own cure.
+		if m.Store.IsForkedFollower(s.ID) && !fault.HasKind(health.DataForked) {
+			fork := health.Fault{Kind: health.DataForked, NodeID: s.ID}
+			o.Faults = append(o.Faults, fork.Public())
+		}
 		if fault == nil {
 			continue
 		}

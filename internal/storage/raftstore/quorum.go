@@ -3,6 +3,7 @@ package raftstore
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -33,25 +34,28 @@ func (s *Store) LeadsWithoutQuorum() bool {
 	return errors.Is(context.Cause(s.commits.blocked()), ErrNoQuorum) && s.raft.State() == raft.Leader
 }
 
-// FollowerFault returns why a follower of this leader stores no entries, if it has just reported that, or a dispute is open.
+// FollowerFault returns why a follower of this leader cannot write, if it has just reported that.
 func (s *Store) FollowerFault(id string) *health.Fault {
-	if s.raft.IsUndecidedRival(raft.ServerID(id)) {
-		return forkFault(id)
-	}
-
 	report, heard := s.raft.LastReport(raft.ServerID(id))
 	if time.Since(heard) > reportMaxAge {
 		return nil
 	}
-
-	if report.Unwritable == nil && s.raft.HasForked(raft.ServerID(id)) { // c61b628d says so nowhere else
-		return forkFault(id)
-	}
 	return report.Unwritable
 }
 
-func forkFault(id string) *health.Fault {
-	return &health.Fault{Kind: health.DataForked, NodeID: id, Message: errForked.Error()}
+// IsForkedFollower reports whether a follower has just shown another history than this leader's, or its dispute is still open.
+func (s *Store) IsForkedFollower(id string) bool {
+	if s.raft.IsUndecidedRival(raft.ServerID(id)) {
+		return true
+	}
+
+	_, heard := s.raft.LastReport(raft.ServerID(id))
+	return time.Since(heard) <= reportMaxAge && s.raft.HasForked(raft.ServerID(id))
+}
+
+// HasForkedFollower reports whether IsForkedFollower is true of any member.
+func (s *Store) HasForkedFollower() bool {
+	return slices.ContainsFunc(s.Servers(), func(server Server) bool { return s.IsForkedFollower(server.ID) })
 }
 
 // IsHistoryDisputed reports whether a voter has another history than this leader's, which most voters may share.

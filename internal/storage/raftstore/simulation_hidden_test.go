@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
@@ -68,8 +67,8 @@ func TestHiddenForkOutlastsTheFollowersRestart(t *testing.T) {
 		if !leader.IsHistoryDisputed() {
 			t.Errorf("%s would let a new voter decide between the histories", odd.id)
 		}
-		if fault := leader.FollowerFault(string(short.id)); !fault.HasKind(health.DataForked) {
-			t.Errorf("the doctor would report %v", fault)
+		if !leader.IsForkedFollower(string(short.id)) {
+			t.Errorf("the doctor would not report %s", short.id)
 		}
 	})
 }

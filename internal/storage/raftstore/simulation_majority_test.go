@@ -156,6 +156,27 @@ func TestOneAgainstOneWaitsForTheThird(t *testing.T) {
 	})
 }
 
+// The majority has decided, but the follower has saved no copy yet. Backups must not be pruned meanwhile.
+func TestOutvotedFollowerIsForkedUntilItIsReplaced(t *testing.T) {
+	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
+		forked := s.forkFollower(t, leader)
+		s.network.snapshotDelay.Store(int64(30 * time.Second))
+		forked.mustStart(t)
+		time.Sleep(15 * time.Second)
+
+		store := s.leader().store
+		if store.IsHistoryDisputed() || !store.HasForkedFollower() {
+			t.Errorf("disputed: %v, has a forked follower: %v", store.IsHistoryDisputed(), store.HasForkedFollower())
+		}
+
+		s.network.snapshotDelay.Store(0)
+		time.Sleep(2 * time.Minute)
+		if s.leader().store.HasForkedFollower() {
+			t.Errorf("%s still counts as forked", forked.id)
+		}
+	})
+}
+
 // Like a forked node, it asks for the state and reports an empty log.
 func TestEmptyDamagedNodeIsNoRival(t *testing.T) {
 	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
