@@ -17,7 +17,8 @@ func kubeSecondClusterSetup(t *testing.T, s *session) {
 	edge := kubetest.New(t)
 	s.run(t, fmt.Sprintf(`sed 's/"kubetest"/"edge"/; s/"admin"/"edge-admin"/' %s >/run/edge.kubeconfig
 export KUBECONFIG=$KUBECONFIG:/run/edge.kubeconfig
-cp %s ca.crt`, edge.Kubeconfig, filepath.Join(s.tlsDir, "tls.crt")))
+cp %s server-ca.crt`, edge.Kubeconfig, filepath.Join(s.tlsDir, "tls.crt")))
+	s.fill("<SERVER_ADDRESS>", serverAddr)
 	s.fill("<EDGE_API>", edge.URL)
 	s.fill("-f edge.yaml", "-f edge.yaml --set hooks.upgradeCRDs.enabled=false")
 
@@ -43,6 +44,8 @@ edge_token=$(vault write -field=token auth/edge/login role=edge-apps jwt="${jwt:
 VAULT_TOKEN=${edge_token:?} vault kv get -field=password secret/edge/shop/db | grep -x correct-horse
 (VAULT_TOKEN=$edge_token vault kv get secret/apps/shop/db 2>&1 || true) | grep 'Code: 403'
 (VAULT_TOKEN=$edge_token vault kv get secret/edge/blog/db 2>&1 || true) | grep 'Code: 403'
+(VAULT_TOKEN=$edge_token vault write cubbyhole/x a=b 2>&1 || true) | grep 'Code: 403'
+VAULT_TOKEN=$edge_token vault token renew
 kubectl create namespace shop
 kubectl create serviceaccount app -n shop
 jwt=$(kubectl create token app -n shop --audience=strongroom-edge)
