@@ -81,7 +81,7 @@ func (s *Store) LastRepair() *Repair { return s.home.repaired.Load() }
 
 func (h *home) recordRepair(damage error) {
 	h.repaired.Store(&Repair{damage, time.Now()})
-	h.logger.Warn("replaced a damaged file; check this node's disk", "damage", damage)
+	h.logger.Warn("a file is no longer damaged; check this node's disk", "damage", damage)
 }
 
 // stateDamage returns the damage that only another node's state repairs.

@@ -49,7 +49,10 @@ func (s *Store) Verify(ctx context.Context) error {
 	if err != nil {
 		st.trouble.logDamage(err)
 	}
-	st.trouble.verified.Store(err) // nil clears an earlier finding
+	if earlier := st.trouble.verified.Load(); earlier != nil && err == nil { // the disk may still be failing
+		s.home.recordRepair(earlier)
+	}
+	st.trouble.verified.Store(err)
 
 	err = s.verifyLog(fs)
 	if isInconclusive(err) {

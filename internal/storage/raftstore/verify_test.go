@@ -135,6 +135,28 @@ func TestSingleNodeRepairsItsLog(t *testing.T) {
 	}
 }
 
+// A compaction can rewrite a damaged table from Pebble's cache, and a failing disk can return a block correctly the next time.
+func TestDamageThatVanishesIsStillReported(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 1, 0)
+	n := nodes[0]
+	putOnLeader(t, nodes, "a", "1")
+	noError(t, n.Flush())
+
+	table := largestFile(t, n, "state-*/*.sst")
+	intact, err := os.ReadFile(table)
+	noError(t, err)
+	noError(t, overwriteAt(0)(table))
+	noError(t, n.Verify(t.Context()))
+
+	noError(t, os.WriteFile(table, intact, 0o600))
+	noError(t, n.Verify(t.Context()))
+	noError(t, n.Damage())
+	if repair := n.LastRepair(); repair == nil || !strings.Contains(repair.Damage.Error(), table) {
+		t.Errorf("the last repair is %v, want one that names %s", repair, table)
+	}
+}
+
 // A follower that cannot apply an entry would stop, and stop again at the same entry after each restart.
 func TestDamageThatAnEntryFinds(t *testing.T) {
 	t.Parallel()
