@@ -59,6 +59,9 @@ func TestFindings(t *testing.T) {
 			m.Data.Forked, m.Fault = true, &health.Fault{Kind: health.DiskFull}
 		}},
 		{"critical data_copy_saved", 3, func(_ *Facts, m *Member) { m.Local.SavedData = &SavedData{States: []string{"raft/mismatch-7"}} }},
+		{"critical data_copy_saved, critical node_unreachable", 3, func(_ *Facts, m *Member) {
+			m.Data.Saved, m.Responds, m.Local = true, false, nil
+		}},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
 		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Message: "of an earlier release"} }},
 		{"critical data_damaged", 3, func(_ *Facts, m *Member) { m.Local.Files.Damage = "rot" }},

@@ -53,6 +53,7 @@ type Data struct {
 	Differs    bool // from the active node's
 	Diverged   bool // it knows that a majority holds other data
 	Forked     bool // it last showed another history to the active node; it may have forgotten that, or be down
+	Saved      bool // at its last report, it had saved a copy of its data, or was about to
 	Unreadable bool // it could not compute its digest
 
 	// Unconfirmed is set only for the active node. A node that differed from it is gone, and no majority has decided between them.

@@ -110,7 +110,7 @@ func (o Outage) reportFault(r Report, fault *health.Fault) {
 		r.Check(Nodes).add(Critical, "volume_unwritable", fix, "On node %s, %s", fault.NodeID, fault.Kind.Problem())
 	case fault.HasKind(health.DataForked):
 		r.Check(Nodes).add(Critical, "data_mismatch", adviseForked,
-			"Node %s last showed a different history than its leader, so either may have wrong data", fault.NodeID)
+			"Node %s last showed a different history than another member, so either may have wrong data", fault.NodeID)
 	case fault.HasKind(health.DataDamaged):
 		r.Check(Power).add(Critical, "data_damaged", rerun+"  # in a minute; if the finding remains: "+damageRunbook, "%s", fault.Message)
 	case fault.HasKind(health.DiskFull, health.AuditDiskFull):

@@ -89,6 +89,7 @@ func (c *Collector) memberFacts(ctx context.Context, m *member.Member, maxAge ti
 		*facts = doctor.Member{ID: s.ID, Voter: s.Voter, WantsVote: !m.NonVoter(ctx, s.ID), Autopilot: doctor.Unknown}
 		facts.Data.Differs = slices.Contains(verdict.Differs, s.ID)
 		facts.Data.Forked = m.Store.IsForkedFollower(s.ID)
+		facts.Data.Saved = slices.Contains(verdict.Savers, s.ID)
 		facts.Data.Unconfirmed = s.Leader && verdict.Disputed() && len(verdict.Differs) == 0
 		if m.Port != nil {
 			facts.Address = s.Address
@@ -143,6 +144,7 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	d.Data.Compares = st.Data != nil
 	d.Data.Equal, _ = compare.Equal(own, st.Data)
 	d.Data.Diverged = st.Data != nil && st.Data.Diverged
+	d.Data.Forked = d.Data.Forked || st.IsForked()
 	d.Data.Unreadable = isUnreadable(st.Data)
 
 	sent := time.Now()

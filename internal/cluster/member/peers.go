@@ -54,15 +54,26 @@ type DataState struct {
 	Digests  []raftstore.Digest `json:"digests"` // newest first
 	Hashing  bool               `json:"hashing"` // it is computing another
 	Diverged bool               `json:"diverged"`
-	Empty    bool               `json:"empty"` // it has joined, but received no data yet
-	Saved    bool               `json:"saved"` // see raftstore.Store.HasSavedData
+	Empty    bool               `json:"empty"`            // it has joined, but received no data yet
+	Saved    bool               `json:"saved"`            // see raftstore.Store.HasSavedData
+	Forked   bool               `json:"forked,omitempty"` // see raftstore.Store.IsForked
 }
 
 // DataState returns this node's DataState.
 func (m *Member) DataState() *DataState {
 	digests, hashing := m.Store.Digests()
-	return &DataState{Digests: digests, Hashing: hashing, Diverged: m.Diverged(), Empty: m.Store.Applied() == 0, Saved: m.Store.HasSavedData()}
+	return &DataState{
+		Digests:  digests,
+		Hashing:  hashing,
+		Diverged: m.Diverged(),
+		Empty:    m.Store.Applied() == 0,
+		Saved:    m.Store.HasSavedData(),
+		Forked:   m.Store.IsForked(),
+	}
 }
+
+// IsForked reports whether the node knows that it has another history than its leader. Earlier releases do not say.
+func (p PeerState) IsForked() bool { return p.Data != nil && p.Data.Forked }
 
 // Stats returns the fields that autopilot needs.
 func (p PeerState) Stats() autopilot.Stats {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
@@ -32,7 +31,7 @@ func emitGauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.R
 		return
 	}
 
-	knowsFork := st.Fault.HasKind(health.DataForked) || m.Store.HasForkedFollower()
+	knowsFork := m.Store.IsForked() || m.Store.HasForkedFollower()
 	flag("raft.data_mismatch", m.Store.Verdict().Mismatch() || knowsFork)
 
 	s := m.Store.Stats()

@@ -81,7 +81,7 @@ func (n *Node) Outage(reason health.Reason, seen ...*health.Fault) health.Outage
 		}
 
 		// A fork does not replace the member's other fault, because each has its own cure.
-		if m.Store.IsForkedFollower(s.ID) && !fault.HasKind(health.DataForked) {
+		if n.isKnownForked(m, s.ID) && !fault.HasKind(health.DataForked) {
 			fork := health.Fault{Kind: health.DataForked, NodeID: s.ID}
 			o.Faults = append(o.Faults, fork.Public())
 		}
@@ -127,6 +127,13 @@ func (n *Node) knownFault(m *member.Member, id string) *health.Fault {
 		return n.Fault()
 	}
 	return cmp.Or(m.Store.FollowerFault(id), n.polledState(id).Fault)
+}
+
+func (n *Node) isKnownForked(m *member.Member, id string) bool {
+	if id == n.config.NodeID {
+		return m.Store.IsForked()
+	}
+	return m.Store.IsForkedFollower(id) || n.polledState(id).IsForked()
 }
 
 // polledState returns zeros unless watchHealth has just asked that member.

@@ -27,8 +27,8 @@ func (s *Store) Fault() *health.Fault {
 	if fault := s.disk.unwritable(); fault != nil {
 		return fault
 	}
-	if s.raft.Forked() {
-		return s.newFault(health.DataForked, errForked)
+	if s.IsForked() { // it needs space for a copy before it can take the leader's data
+		return cmp.Or(s.disk.full.Load(), s.newFault(health.DataForked, errForked))
 	}
 	if s.Verdict().Diverged {
 		return s.newFault(health.DataDiverged, errDiverged)
@@ -42,6 +42,9 @@ func (s *Store) Fault() *health.Fault {
 		s.disk.describe(s.disk.prober.failure.Load()),
 	)
 }
+
+// IsForked reports whether this node knows that it has another history than its leader. Fault may name its disk instead.
+func (s *Store) IsForked() bool { return s.raft.Forked() }
 
 // newFault returns nil if err is nil.
 func (s *Store) newFault(kind health.Kind, err error) *health.Fault {
