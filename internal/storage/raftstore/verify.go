@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"sync/atomic"
 	"syscall"
@@ -49,7 +50,11 @@ func (s *Store) Verify(ctx context.Context) error {
 	if err != nil {
 		st.trouble.logDamage(err)
 	}
-	if earlier := st.trouble.verified.Load(); earlier != nil && err == nil { // the disk may still be failing
+
+	// Damage that has vanished still says that the disk may be failing. Wrong permissions do not.
+	earlier := st.trouble.verified.Load()
+	hasVanished := earlier != nil && err == nil
+	if hasVanished && !errors.Is(earlier, os.ErrPermission) {
 		s.home.recordRepair(earlier)
 	}
 	st.trouble.verified.Store(err)
