@@ -51,7 +51,7 @@ func (f Facts) checkData(c *Check) {
 					"that the cluster lacks, so no backup is pruned until you delete it",
 				m.ID)
 		case m.Data.Saved && m.Local == nil:
-			c.add(Critical, "data_copy_saved", "# Keep this node's volume. Repair the node, and then see "+dataRunbook+"\n"+rerun,
+			c.add(Critical, "data_copy_saved", "# Keep this node's volume. Start or repair the node, and then see "+dataRunbook+"\n"+rerun,
 				"Node %s last had data that the cluster may lack, so no backup is pruned", m.ID)
 		}
 	}

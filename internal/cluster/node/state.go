@@ -20,6 +20,7 @@ type State struct {
 	Initialized bool
 	Sealed      bool
 	Trial       bool
+	Forked      bool // the node has another history than its leader, even if Fault names its disk
 	HA          bool
 	SealType    string
 	Recovery    bool // Shares, Threshold and Progress describe the recovery key
@@ -58,6 +59,7 @@ func (n *Node) State() State {
 		return st
 	}
 	st.Initialized, st.Sealed = true, m.Barrier.Sealed()
+	st.Forked = m.Store.IsForked()
 
 	stats := m.Store.Stats()
 	st.CommittedIndex, st.AppliedIndex = stats.CommitIndex, stats.AppliedIndex

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -50,6 +51,9 @@ func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
 	if st.Fault != nil {
 		out.Fault, out.Unavailable = new(st.Fault.Public()), st.Unavailable
 		out.Warnings = append(out.Warnings, out.Fault.Message)
+	}
+	if st.Forked && !st.Fault.HasKind(health.DataForked) {
+		out.Warnings = append(out.Warnings, "Keep this node's volume: "+health.DataForked.Problem()+". Run \"vault operator doctor\".")
 	}
 	addRestoreStatus(&out, h.node.Restorer.Status())
 	if text := h.node.Restorer.SettingsWarning(); text != "" {
