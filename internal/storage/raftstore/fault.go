@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -82,7 +83,12 @@ type Repair struct {
 // LastRepair returns the latest Repair since Open, or nil.
 func (s *Store) LastRepair() *Repair { return s.home.repaired.Load() }
 
+// recordRepair ignores wrong permissions, which say nothing about the disk.
 func (h *home) recordRepair(damage error) {
+	if errors.Is(damage, fs.ErrPermission) {
+		return
+	}
+
 	h.repaired.Store(&Repair{damage, time.Now()})
 	h.logger.Warn("a file is no longer damaged; check this node's disk", "damage", damage)
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"sync/atomic"
 	"syscall"
@@ -51,10 +50,8 @@ func (s *Store) Verify(ctx context.Context) error {
 		st.trouble.logDamage(err)
 	}
 
-	// Damage that has vanished still says that the disk may be failing. Wrong permissions do not.
-	earlier := st.trouble.verified.Load()
-	hasVanished := earlier != nil && err == nil
-	if hasVanished && !errors.Is(earlier, os.ErrPermission) {
+	// Even if the damage has vanished, the disk may be failing.
+	if earlier := st.trouble.verified.Load(); earlier != nil && err == nil {
 		s.home.recordRepair(earlier)
 	}
 	st.trouble.verified.Store(err)
