@@ -20,7 +20,6 @@ type State struct {
 	Initialized bool
 	Sealed      bool
 	Trial       bool
-	Forked      bool // the node has another history than its leader, even if Fault names its disk
 	HA          bool
 	SealType    string
 	Recovery    bool // Shares, Threshold and Progress describe the recovery key
@@ -35,6 +34,8 @@ type State struct {
 	ClusterName string
 	ClusterID   string
 	Notice      *inplace.Notice // nil unless the node has unimported Vault data
+
+	HasOtherData bool // it is forked or has diverged, even if Fault names its disk
 
 	CommittedIndex, AppliedIndex uint64
 }
@@ -59,7 +60,7 @@ func (n *Node) State() State {
 		return st
 	}
 	st.Initialized, st.Sealed = true, m.Barrier.Sealed()
-	st.Forked = m.Store.IsForked()
+	st.HasOtherData = m.Store.IsForked() || m.Diverged()
 
 	stats := m.Store.Stats()
 	st.CommittedIndex, st.AppliedIndex = stats.CommitIndex, stats.AppliedIndex

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
+
+const otherDataWarning = "This node's data differs from the other nodes', so it may have the only copy of a write. " +
+	`Before you replace its volume, run "vault operator doctor".`
 
 func (h *Handler) serveSealStatus(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
@@ -52,8 +54,8 @@ func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
 		out.Fault, out.Unavailable = new(st.Fault.Public()), st.Unavailable
 		out.Warnings = append(out.Warnings, out.Fault.Message)
 	}
-	if st.Forked && !st.Fault.HasKind(health.DataForked) {
-		out.Warnings = append(out.Warnings, "Keep this node's volume: "+health.DataForked.Problem()+". Run \"vault operator doctor\".")
+	if st.HasOtherData {
+		out.Warnings = append(out.Warnings, otherDataWarning)
 	}
 	addRestoreStatus(&out, h.node.Restorer.Status())
 	if text := h.node.Restorer.SettingsWarning(); text != "" {

@@ -69,7 +69,7 @@ func TestRivalWithABrokenVolume(t *testing.T) {
 	s.awaitDoctor(first, "[disk_space]", isForked)
 	second.Kill()
 	s.awaitDoctor(rival, "[no_leader]", "[disk_space]", isForked)
-	s.want(rival, "GET", "sys/seal-status", "", 200, "Keep this node's volume")
+	s.want(rival, "GET", "sys/seal-status", "", 200, "the only copy of a write")
 
 	// The next leader has never compared its history with the rival's.
 	s.volumes[rival].Abort()
