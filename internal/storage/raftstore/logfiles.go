@@ -96,7 +96,7 @@ func (f *logFiles) recordIndexDamage(read func(string) ([]byte, error)) error {
 	}
 
 	sum, err := f.readSum(read)
-	if isInconclusive(err) {
+	if isInconclusive(err) || errors.Is(err, os.ErrPermission) {
 		return err
 	}
 

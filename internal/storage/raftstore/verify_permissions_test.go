@@ -59,3 +59,12 @@ func TestRestoredPermissionsAreNotARepair(t *testing.T) {
 		t.Errorf("the disk is blamed for: %v", repair.Damage)
 	}
 }
+
+// Nothing repairs the index, so a finding would outlast the wrong permissions.
+func TestForbiddenLogIndexIsNotDamage(t *testing.T) {
+	files := &logFiles{hasSum: true}
+	err := files.recordIndexDamage(func(string) ([]byte, error) { return nil, syscall.EACCES })
+	if err == nil || files.indexDamage() != nil {
+		t.Errorf("the check returns %v, and records the damage %v", err, files.indexDamage())
+	}
+}
