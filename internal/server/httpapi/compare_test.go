@@ -183,6 +183,7 @@ func TestDoctorNamesNodeWithDifferentData(t *testing.T) {
 	for range 5 {
 		odd.want(200, secret, "GET", "secret/data/k", root, "")
 	}
+	odd.want(200, "the only copy of a write", "GET", "sys/seal-status", "", "")
 	if odd.node.Reader() != nil {
 		t.Error("the node serves reads")
 	}

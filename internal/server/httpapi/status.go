@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-const otherDataWarning = "This node's data differs from the other nodes', so it may have the only copy of a write. " +
-	`Before you replace its volume, run "vault operator doctor".`
+const otherDataWarning = "This node's data differs from another node's, so it may have the only copy of a write. " +
+	`Keep its volume, and run "vault operator doctor".`
 
 func (h *Handler) serveSealStatus(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
