@@ -352,6 +352,10 @@ func restoreByBlock(o *owner, nodes []*machine, server *s3test.Server, url strin
 		m.configure(nodes, o.blocks()+restoreBlock(m.access(server), url))
 		m.start()
 	}
+	if nodes[0] == o.nodes[0] { // not a drill
+		o.isRestorePinned = strings.HasSuffix(url, ".snap")
+	}
+
 	o.site.await("invariant 1: the restore block must restore "+url, func() error {
 		st, err := nodes[0].status()
 		if err != nil || st.Initialized {

@@ -250,6 +250,14 @@ func followBackupAdvice(o *owner, adoptable []contents) {
 			}
 		}
 
+		isMisconfigured := slices.ContainsFunc(check.Findings, func(f doctor.Finding) bool { return f.Code == "restore_misconfigured" })
+		if isMisconfigured && o.isRestorePinned {
+			o.logf("    restart with the usual restore block")
+			o.restart(o.standbysFirst()...)
+			o.isRestorePinned = false
+			return errors.New("the report predates the restart")
+		}
+
 		if restores := advisedCommands(check, "snapshot restore "); len(restores) > 0 && adoptable != nil {
 			adoptDrill(o, restores[0], adoptable)
 			adoptable = nil

@@ -65,6 +65,8 @@ type owner struct {
 	writtenBefore map[int][]string // by contents.Secret, the client's writes that were acknowledged before it
 
 	runLog
+
+	isRestorePinned bool // the nodes were started with a restore block that names one snapshot
 }
 
 // runLog is what a run reports.
