@@ -18,10 +18,24 @@ import (
 var errDisputed = engine.Errorf(engine.Unavailable, "no node can join or leave while the voters have different histories, "+
 	"and no majority has decided: run \"vault operator doctor\", and see docs/operations/data-mismatch.md")
 
-// checkRemoval returns an error if the cluster cannot do without the vote of id.
-func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
+// checkUndisputed asks the members, because one that has just started knows of its fork before Raft tells the leader.
+func checkUndisputed(ctx context.Context, m *member.Member) error {
+	for id, state := range m.FetchPeerStates(ctx) {
+		if state.IsForked() {
+			m.Store.RecordRival(id)
+		}
+	}
+
 	if m.Store.IsHistoryDisputed() {
 		return errDisputed
+	}
+	return nil
+}
+
+// checkRemoval returns an error if the cluster cannot do without the vote of id.
+func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
+	if err := checkUndisputed(ctx, m); err != nil {
+		return err
 	}
 
 	remaining := votersWithout(m, id)
@@ -62,16 +76,16 @@ func findUnfit(states map[string]member.PeerState, voters []string, leaver strin
 
 // checkAdmission returns an error unless the other voters can commit without id, which joins or has lost its disk.
 func checkAdmission(ctx context.Context, m *member.Member, id string) error {
-	if m.Store.IsHistoryDisputed() {
-		return errDisputed
+	if err := checkUndisputed(ctx, m); err != nil {
+		return err
 	}
 	return requireQuorum(ctx, m, votersWithout(m, id), nil, fmt.Sprintf("too few voters can write, so %q cannot join", id))
 }
 
 // checkPromotion returns an error unless id has no storage fault, and it and most of the future voters can write.
 func checkPromotion(ctx context.Context, m *member.Member, id string) error {
-	if m.Store.IsHistoryDisputed() {
-		return errDisputed
+	if err := checkUndisputed(ctx, m); err != nil {
+		return err
 	}
 
 	// A test write succeeds on a full disk, because the log has a reserve.

@@ -157,6 +157,13 @@ func (n *Node) Undecided() bool {
 	return n.transport.hasRivalVoter() && n.transport.takeCensus(n.CurrentTerm()).mayBeOutvoted()
 }
 
+// RecordRival records a member's own word that it has another history. Its next response to entries confirms or clears that.
+func (n *Node) RecordRival(id raft.ServerID) {
+	if rivals := n.transport.inbox.rivals; !rivals.has(id) {
+		rivals.add(id, rival{seenAt: n.LastIndex()})
+	}
+}
+
 // IsUndecidedRival reports whether this node leads, and id last showed another history, which most voters may share.
 // That node may have forgotten it, or be down.
 func (n *Node) IsUndecidedRival(id raft.ServerID) bool {

@@ -58,6 +58,9 @@ func (s *Store) HasForkedFollower() bool {
 	return slices.ContainsFunc(s.Servers(), func(server Server) bool { return s.IsForkedFollower(server.ID) })
 }
 
+// RecordRival makes IsHistoryDisputed consider a member that says it is forked.
+func (s *Store) RecordRival(id string) { s.raft.RecordRival(raft.ServerID(id)) }
+
 // IsHistoryDisputed reports whether a voter has another history than this leader's, which most voters may share.
 func (s *Store) IsHistoryDisputed() bool { return s.raft.Undecided() }
 
