@@ -121,8 +121,9 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	}
 
 	if l.Self {
-		if m.Store.IsHistoryDisputed() { // its successor may run an earlier release, which would remove this node
-			return errDisputed
+		// Its successor may run an earlier release, which would remove this node.
+		if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
+			return err
 		}
 
 		err := m.HandOver(ctx, member.CanServe)

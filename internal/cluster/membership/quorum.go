@@ -18,9 +18,10 @@ import (
 var errDisputed = engine.Errorf(engine.Unavailable, "no node can join or leave while the voters have different histories, "+
 	"and no majority has decided: run \"vault operator doctor\", and see docs/operations/data-mismatch.md")
 
-// checkUndisputed asks the members, because one that has just started knows of its fork before Raft tells the leader.
-func checkUndisputed(ctx context.Context, m *member.Member) error {
-	for id, state := range m.FetchPeerStates(ctx) {
+// checkUndisputed also takes the members' word. A heartbeat tells a node of its fork, but the leader learns of it only with
+// its next entries, and Raft delays those for seconds after that node was down.
+func checkUndisputed(m *member.Member, states map[string]member.PeerState) error {
+	for id, state := range states {
 		if state.IsForked() {
 			m.Store.RecordRival(id)
 		}
@@ -34,7 +35,8 @@ func checkUndisputed(ctx context.Context, m *member.Member) error {
 
 // checkRemoval returns an error if the cluster cannot do without the vote of id.
 func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) error {
-	if err := checkUndisputed(ctx, m); err != nil {
+	states := r.reports.pollMembers(ctx, m)
+	if err := checkUndisputed(m, states); err != nil {
 		return err
 	}
 
@@ -42,12 +44,16 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 	unfit := map[string]string{}
 	leaver, _ := m.FindMember(id)
 	if leaver.Voter {
-		unfit = findUnfit(r.reports.pollMembers(ctx, m), remaining, id)
+		unfit = findUnfit(states, remaining, id)
 	}
 
 	refusal := fmt.Sprintf("the cluster would lose quorum without %q, so it was not removed", id)
 	if err := requireQuorum(ctx, m, remaining, unfit, refusal); err != nil {
 		return err
+	}
+
+	if m.Store.IsHistoryDisputed() { // the test write may have shown it
+		return errDisputed
 	}
 
 	if leaver.Voter && len(remaining) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
@@ -76,7 +82,7 @@ func findUnfit(states map[string]member.PeerState, voters []string, leaver strin
 
 // checkAdmission returns an error unless the other voters can commit without id, which joins or has lost its disk.
 func checkAdmission(ctx context.Context, m *member.Member, id string) error {
-	if err := checkUndisputed(ctx, m); err != nil {
+	if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
 		return err
 	}
 	return requireQuorum(ctx, m, votersWithout(m, id), nil, fmt.Sprintf("too few voters can write, so %q cannot join", id))
@@ -84,7 +90,7 @@ func checkAdmission(ctx context.Context, m *member.Member, id string) error {
 
 // checkPromotion returns an error unless id has no storage fault, and it and most of the future voters can write.
 func checkPromotion(ctx context.Context, m *member.Member, id string) error {
-	if err := checkUndisputed(ctx, m); err != nil {
+	if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
 		return err
 	}
 

@@ -91,7 +91,10 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 
 	if id == r.id {
 		// A refusal after the transfer would still change the data that clients see, and an earlier release refuses nothing.
-		if m.Store.Verdict().Disputed() || m.Store.IsHistoryDisputed() {
+		if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
+			return err
+		}
+		if m.Store.Verdict().Disputed() {
 			if err := r.checkRemoval(ctx, m, id); err != nil {
 				return err
 			}

@@ -159,6 +159,13 @@ func (n *Node) Undecided() bool {
 
 // RecordRival records a member's own word that it has another history. Its next response to entries confirms or clears that.
 func (n *Node) RecordRival(id raft.ServerID) {
+	n.transport.updateFollower(id, n.CurrentTerm(), func(f *follower) { // it may have restarted on another volume
+		f.hasSameHistory = false
+		if f.hash == hashEqual {
+			f.hash = hashUnknown
+		}
+	})
+
 	if rivals := n.transport.inbox.rivals; !rivals.has(id) {
 		rivals.add(id, rival{seenAt: n.LastIndex()})
 	}
