@@ -57,18 +57,21 @@ type DataState struct {
 	Empty    bool               `json:"empty"`            // it has joined, but received no data yet
 	Saved    bool               `json:"saved"`            // see raftstore.Store.HasSavedData
 	Forked   bool               `json:"forked,omitempty"` // see raftstore.Store.IsForked
+
+	ForkHidden bool `json:"fork_hidden,omitempty"` // see raftstore.Store.IsForkHidden
 }
 
 // DataState returns this node's DataState.
 func (m *Member) DataState() *DataState {
 	digests, hashing := m.Store.Digests()
 	return &DataState{
-		Digests:  digests,
-		Hashing:  hashing,
-		Diverged: m.Diverged(),
-		Empty:    m.Store.Applied() == 0,
-		Saved:    m.Store.HasSavedData(),
-		Forked:   m.Store.IsForked(),
+		Digests:    digests,
+		Hashing:    hashing,
+		Diverged:   m.Diverged(),
+		Empty:      m.Store.Applied() == 0,
+		Saved:      m.Store.HasSavedData(),
+		Forked:     m.Store.IsForked(),
+		ForkHidden: m.Store.IsForkHidden(),
 	}
 }
 

@@ -23,7 +23,7 @@ var errDisputed = engine.Errorf(engine.Unavailable, "no node can join or leave w
 func checkUndisputed(m *member.Member, states map[string]member.PeerState) error {
 	for id, state := range states {
 		if state.IsForked() {
-			m.Store.RecordRival(id)
+			m.Store.RecordRival(id, state.Data.ForkHidden)
 		}
 	}
 
@@ -31,6 +31,18 @@ func checkUndisputed(m *member.Member, states map[string]member.PeerState) error
 		return errDisputed
 	}
 	return nil
+}
+
+// testMembers returns the members that complete a test write, unless that write reveals an undecided fork.
+func testMembers(ctx context.Context, m *member.Member, areEnough func([]string) bool) ([]string, error) {
+	wrote, err := m.Store.TestMembers(ctx, areEnough)
+	if err != nil {
+		return nil, err
+	}
+	if m.Store.IsHistoryDisputed() {
+		return nil, errDisputed
+	}
+	return wrote, nil
 }
 
 // checkRemoval returns an error if the cluster cannot do without the vote of id.
@@ -50,10 +62,6 @@ func (r *Roster) checkRemoval(ctx context.Context, m *member.Member, id string) 
 	refusal := fmt.Sprintf("the cluster would lose quorum without %q, so it was not removed", id)
 	if err := requireQuorum(ctx, m, remaining, unfit, refusal); err != nil {
 		return err
-	}
-
-	if m.Store.IsHistoryDisputed() { // the test write may have shown it
-		return errDisputed
 	}
 
 	if leaver.Voter && len(remaining) == 1 && m.Store.Verdict().SuspectSince != 0 { // a sole voter would confirm its own data
@@ -107,7 +115,7 @@ func checkPromotion(ctx context.Context, m *member.Member, id string) error {
 	voters := append(votersWithout(m, id), id)
 	areEnough := func(wrote []string) bool { return slices.Contains(wrote, id) && isMajority(wrote, voters, nil) }
 
-	wrote, err := m.Store.TestMembers(ctx, areEnough)
+	wrote, err := testMembers(ctx, m, areEnough)
 	if err != nil {
 		return err
 	}
@@ -123,7 +131,7 @@ func requireQuorum(ctx context.Context, m *member.Member, voters []string, unfit
 
 	wrote := voters
 	if canSucceed := areEnough(voters); canSucceed {
-		wrote, err = m.Store.TestMembers(ctx, areEnough)
+		wrote, err = testMembers(ctx, m, areEnough)
 		if err != nil {
 			return err
 		}

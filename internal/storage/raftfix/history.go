@@ -264,6 +264,11 @@ func (n *Node) Forked() bool {
 	return h.forkedTerm != 0 && h.forkedTerm >= n.CurrentTerm()
 }
 
+// IsForkHidden reports whether this node is Forked, although its timeline matches its leader's.
+func (n *Node) IsForkHidden() bool {
+	return n.Forked() && n.transport.inbox.history.hasHiddenFork(n.CurrentTerm())
+}
+
 // Refusal returns why this node has no leader, if it has refused the latest one.
 func (n *Node) Refusal() error {
 	h := n.transport.inbox.history

@@ -158,7 +158,7 @@ func (n *Node) Undecided() bool {
 }
 
 // RecordRival records a member's own word that it has another history. Its next response to entries confirms or clears that.
-func (n *Node) RecordRival(id raft.ServerID) {
+func (n *Node) RecordRival(id raft.ServerID, isHidden bool) {
 	n.transport.updateFollower(id, n.CurrentTerm(), func(f *follower) { // it may have restarted on another volume
 		f.hasSameHistory = false
 		if f.hash == hashEqual {
@@ -166,8 +166,8 @@ func (n *Node) RecordRival(id raft.ServerID) {
 		}
 	})
 
-	if rivals := n.transport.inbox.rivals; !rivals.has(id) {
-		rivals.add(id, rival{seenAt: n.LastIndex()})
+	if rivals := n.transport.inbox.rivals; isHidden || !rivals.has(id) {
+		rivals.add(id, rival{IsHidden: isHidden, seenAt: n.LastIndex()})
 	}
 }
 

@@ -47,6 +47,9 @@ func (s *Store) Fault() *health.Fault {
 // IsForked reports whether this node knows that it has another history than its leader. Fault may name its disk instead.
 func (s *Store) IsForked() bool { return s.raft.Forked() }
 
+// IsForkHidden reports whether only this node's data shows its fork, and its timeline does not.
+func (s *Store) IsForkHidden() bool { return s.raft.IsForkHidden() }
+
 // newFault returns nil if err is nil.
 func (s *Store) newFault(kind health.Kind, err error) *health.Fault {
 	if err == nil {

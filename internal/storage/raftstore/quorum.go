@@ -59,7 +59,9 @@ func (s *Store) HasForkedFollower() bool {
 }
 
 // RecordRival makes IsHistoryDisputed consider a member that says it is forked.
-func (s *Store) RecordRival(id string) { s.raft.RecordRival(raft.ServerID(id)) }
+func (s *Store) RecordRival(id string, isHidden bool) {
+	s.raft.RecordRival(raft.ServerID(id), isHidden)
+}
 
 // IsHistoryDisputed reports whether a voter has another history than this leader's, which most voters may share.
 func (s *Store) IsHistoryDisputed() bool { return s.raft.Undecided() }
