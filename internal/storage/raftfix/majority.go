@@ -157,7 +157,7 @@ func (n *Node) Undecided() bool {
 	return n.transport.hasRivalVoter() && n.transport.takeCensus(n.CurrentTerm()).mayBeOutvoted()
 }
 
-// RecordRival records a member's own word that it has another history. Its next response to entries confirms or clears that.
+// RecordRival records a member's own word that it has another history. A matching timeline clears that, unless it is hidden.
 func (n *Node) RecordRival(id raft.ServerID, isHidden bool) {
 	n.transport.updateFollower(id, n.CurrentTerm(), func(f *follower) { // it may have restarted on another volume
 		f.hasSameHistory = false
