@@ -44,7 +44,7 @@ ALL_TAGS   := $(SUITE_TAGS),release
 GOROUTINES = $(or $(shell git grep --untracked --no-color -lE '^\s*go |\.Go\b|\.AfterFunc\b' -- '*.go' \
 	':!test' ':!build' ':!internal/cluster' ':!internal/agent'),$(error The race targets need a git checkout))
 CONCURRENT = ./internal/cluster/... ./internal/agent/... $(sort $(patsubst %/,./%,$(dir $(GOROUTINES))))
-RACE_CORE  = $(filter ./internal/storage/% ./internal/cluster/% ./internal/request/gateway,$(CONCURRENT))
+RACE_CORE  = $(filter ./internal/storage/% ./internal/backup/% ./internal/cluster/% ./internal/request/gateway,$(CONCURRENT))
 RACE_SUITE = $(filter-out $(RACE_CORE),$(filter ./internal/% ./auth/% ./operator/eventstream,$(CONCURRENT)))
 
 # The one package with cgo. Without cgo, the linters see only its stub.

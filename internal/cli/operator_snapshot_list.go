@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 )
 
 const snapshotListHelp = `

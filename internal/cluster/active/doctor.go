@@ -7,14 +7,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
-	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // TestAudit tests this node's audit devices, unless they have written a record after since.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 func newScheduler(c Config) *schedule.Scheduler {

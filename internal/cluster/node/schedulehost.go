@@ -4,12 +4,12 @@ import (
 	"context"
 	"io"
 
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/compare"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/verify"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // scheduleHost adapts the node for scheduled snapshots. They run in a Session, so current never returns nil.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 

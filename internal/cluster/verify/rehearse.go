@@ -7,8 +7,8 @@ import (
 	"io"
 	"reflect"
 
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 // CheckRestorable checks that the current keys and seals of m's cluster open a snapshot, and that its own keyring decrypts every record.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/request/call"
-	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
 type snapshotPlan struct {

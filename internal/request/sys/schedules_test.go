@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/schedule"
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 )
 
 func TestScheduleStatusOverdue(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // listTimeout bounds a listing for an API request.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // runClone lets a copy of the store change something and take one snapshot, and returns its URL.

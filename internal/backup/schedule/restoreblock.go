@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 )
 
 // RestoreBlock describes the configuration's restore block.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // history is what a plan remembers about the snapshots in its bucket or directory. It is valid for one writer.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // changeData does to the revision what a watched write does.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // Snapshot is a valid stored snapshot.

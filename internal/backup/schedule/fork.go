@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // errForked means that a restore would not choose the attempt's snapshot, so the attempt must start again.

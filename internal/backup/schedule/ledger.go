@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 )
 
 // ledger records the uploads that one plan of a writer has started, oldest first. An index alone identifies no upload,

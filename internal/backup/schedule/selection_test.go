@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 

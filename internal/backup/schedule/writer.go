@@ -6,8 +6,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 const (

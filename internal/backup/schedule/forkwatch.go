@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // forkCheckEvery is how often an idle plan lists its snapshots. Providers charge for listings.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/test/helpers/race"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 )
 
 func TestLedgerStaysSmallAndForgetsNothing(t *testing.T) {
