@@ -11,6 +11,7 @@ var warningCodes = []string{
 	"backup_location_unconfirmed",
 	"backup_stale",
 	"backup_unrestorable",
+	"backup_weakened",
 	"certificate_expiry",
 	"clock_skew",
 	"clock_wrong",

@@ -33,6 +33,7 @@ func (f Facts) checkBackup(c *Check) {
 			severity = Critical
 		}
 		f.checkSchedule(c, s, severity)
+		f.checkWeakened(c, s)
 	}
 
 	if len(offsite) == 0 {
@@ -58,7 +59,7 @@ func (f Facts) checkBackup(c *Check) {
 			"Changes have waited %s for an off-site backup", duration(best.Behind))
 	}
 	for _, s := range usableOffsite {
-		s.checkDelay(c)
+		s.checkDelay(c, f.isRecommended(s))
 	}
 	f.checkRestoreBlock(c, best)
 
@@ -68,7 +69,7 @@ func (f Facts) checkBackup(c *Check) {
 			"No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
-		best.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
+		best.describe(f.Now)+best.Retention.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
 }
 
 func (f Facts) addBackupMissing(c *Check) {
@@ -139,7 +140,7 @@ func (s Schedule) describe(now time.Time) string {
 	return fmt.Sprintf("%s is %s, except for tokens and leases of the last %s.", place, content, duration(now.Sub(s.Taken)))
 }
 
-func (s Schedule) checkDelay(c *Check) {
+func (s Schedule) checkDelay(c *Check, isRecommended bool) {
 	if s.Delay == 0 {
 		return
 	}
@@ -147,6 +148,9 @@ func (s Schedule) checkDelay(c *Check) {
 	delay := s.Delay.Round(time.Minute)
 	fix := fmt.Sprintf("vault write %s on_change=%.0fm  # accepts the delay; interval=2m shortens it instead, with 720 uploads a day",
 		s.path("config"), delay.Minutes())
+	if isRecommended { // a longer on_change would only lead to backup_weakened
+		fix = "vault write " + s.path("config") + " interval=2m  # 720 uploads a day; or accept this warning"
+	}
 	c.add(Warning, "backup_behind", fix,
 		"Changes wait up to %s for the schedule %q, far beyond its on_change. They are too frequent for snapshots this large or slow",
 		duration(delay), s.Name)

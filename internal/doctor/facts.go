@@ -151,6 +151,9 @@ type Schedule struct {
 	Behind   time.Duration // the age of the oldest change that it lacks
 	Delay    time.Duration // how long cost limits make changes wait, or 0 unless that is far beyond on_change
 
+	Retention Retention
+	Shortfall Shortfall
+
 	URL              string       // of the bucket and prefix
 	Peers            []netip.Addr // where the bucket has responded; the zero Addr is a proxy
 	ConfirmedOffsite bool         // by the owner, for this Endpoint

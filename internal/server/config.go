@@ -56,6 +56,8 @@ type Config struct {
 	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none
 
+	SnapshotMinRetention *time.Duration // nil: not set; see minRetention
+
 	AcceptedWarnings []string // codes of the doctor's findings
 
 	MaxMemory       int64 // bytes that the node may take while clients send it all that they can; 0: httpapi.DefaultMemory

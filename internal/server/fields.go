@@ -37,6 +37,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"heartbeat":                       c.setHeartbeat,
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
 		"trial":                           c.setTrial,
+		"snapshot_min_retention":          c.setMinRetention,
 		"pid_file":                        settings.Text(&c.PIDFile),
 		"emergency_token_file":            settings.Text(&c.EmergencyTokenFile),
 		"disable_mlock":                   settings.Boolean(&c.DisableMlock),

@@ -82,6 +82,7 @@ func (c *Config) differs(next *Config) []string {
 	old, now := c.Sanitized(), next.Sanitized()
 	old["telemetry"], now["telemetry"] = c.Telemetry, next.Telemetry
 	old["trial"], now["trial"] = c.isTrial(), next.isTrial()
+	old["snapshot_min_retention"], now["snapshot_min_retention"] = c.minRetention(), next.minRetention()
 	old["seals"], now["seals"] = true, sealconfig.Equal(c.Seals, next.Seals)
 	old["listeners"], now["listeners"] = true, slices.EqualFunc(c.Listeners, next.Listeners, sameListener)
 	maps.DeleteFunc(old, func(name string, value any) bool {

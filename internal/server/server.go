@@ -350,7 +350,7 @@ func nodeConfig(c *Config, opts Options, logger hclog.Logger) (node.Config, erro
 		StorageType: c.Storage.Type, APIAddr: c.APIAddr, Logger: logger,
 		Founding: founding.Options{ClusterName: c.ClusterName, Declared: c.Declared, Founder: c.founder(), Restore: c.Restore, EmergencyTokenFile: c.EmergencyTokenFile},
 		Session: active.Config{Types: builtin(), Plugins: c.Plugins, Limits: mount.Limits{Default: c.DefaultLeaseTTL, Max: c.MaxLeaseTTL}, Lockout: c.Lockout,
-			Version: Version, BuildDate: BuildDate, EarliestTime: EarliestTime(), Trial: c.isTrial()},
+			Version: Version, BuildDate: BuildDate, EarliestTime: EarliestTime(), Trial: c.isTrial(), MinRetention: c.minRetention()},
 	}
 	if err := sealconfig.Open(&nc.Unseal, c.Seals); err != nil {
 		return nc, err

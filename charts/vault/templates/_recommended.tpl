@@ -56,7 +56,10 @@ seals:
 {{- end -}}
 {{- end -}}
 
-{{/* There is no root token, so the key shares alone must be enough to generate one: dict "config" … "root" $. */}}
+{{/*
+There is no root token, so the key shares alone must be enough to generate one: dict "config" … "root" $.
+The audit device's name, with the restore block, makes the server default to snapshot_min_retention = "7d".
+*/}}
 {{- define "vault.recommended.hcl" -}}
 audit "file" "recommended" {
   file_path = {{ printf "%s/strongroom.log" (trimSuffix "/" .root.Values.server.auditStorage.mountPath) | quote }}

@@ -62,8 +62,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 			"add space, and run 'vault operator doctor'", err)
 	}
 	if isFull(err) {
-		return size, fmt.Errorf("%w. To keep fewer snapshots, lower retain and the retain_* parameters. "+
-			"With retain=1, and on_change and every retain_* at 0, the schedule needs space for two snapshots", err)
+		return size, fmt.Errorf("%w. %s", err, a.fullAdvice(ctx))
 	}
 	if err != nil {
 		return size, err
@@ -215,7 +214,7 @@ func (a *attempt) checkSpace(size int64) error {
 	}
 
 	if limit := a.plan.LocalMaxSpace; limit > 0 && size > limit {
-		return fmt.Errorf("%w (%d bytes): raise that limit, or keep fewer snapshots", errMaxSpace, limit)
+		return fmt.Errorf("%w (%d bytes): raise that limit", errMaxSpace, limit)
 	}
 	return nil
 }
@@ -265,7 +264,7 @@ func (a *attempt) expired(ctx context.Context, how pruning) []Snapshot {
 		}
 	}
 
-	expired := a.plan.expired(all, how)
+	expired := a.spareProtected(ctx, a.plan.expired(all, how), how)
 	if how != routine {
 		return expired
 	}

@@ -27,6 +27,8 @@ type Status struct {
 	LastSize  int64     `json:"last_size,omitempty"` // of the last good snapshot, bytes
 	Bucket    history   `json:"bucket,omitzero"`
 
+	Reach Reach `json:"reach,omitzero"` // at the last attempt that could list the snapshots
+
 	SealVersion uint64 `json:"seal_version,omitempty"` // of sealKey in the last good snapshot
 	// IntervalStart is the start of the last interval snapshot, if extra snapshots have followed it.
 	IntervalStart time.Time `json:"interval_start,omitzero"`

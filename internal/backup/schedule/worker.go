@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -159,12 +160,14 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 
 	end := time.Now().UTC()
 	attemptCost := cost(time.Since(start), size)
+	reach := a.reach(ctx)
 	if failure != nil {
 		w.observe(start, true)
 		w.Logger.Error("a scheduled snapshot failed", "name", w.name, "error", failure)
 		return w.update(ctx, func(st *Status) {
 			st.Start = start.UTC()
 			st.Bucket = h
+			st.Reach = cmp.Or(reach, st.Reach)
 			st.fail(end, attemptCost, failure.Error())
 		})
 	}
@@ -176,6 +179,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 		st.LastEnd = end
 		st.LastURL = url
 		st.LastSize = size
+		st.Reach = reach
 
 		st.LastError = h.warning(w.name)
 		st.ConsecutiveErrors = 0

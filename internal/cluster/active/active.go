@@ -54,6 +54,7 @@ type Config struct {
 	Lockout            lockout.Defaults
 	Scratch            func() (StagingStore, error) // opens the temporary store of an import
 	Host               schedule.Host                // for scheduled snapshots
+	MinRetention       time.Duration                // of scheduled snapshots, whatever a schedule says
 	Loading            loadedsnapshot.Config
 	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
@@ -86,6 +87,8 @@ type Session struct {
 	mounts    *mount.Manager
 	plugins   *pluginmount.Host
 	schedules *schedule.Scheduler
+
+	minRetention time.Duration
 
 	browsers *browser.Store
 	importer importer
@@ -139,6 +142,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 		s.bus = events.NewBus(events.DefaultLimits)
 	}
 	s.trial = c.Trial
+	s.minRetention = c.MinRetention
 	s.Stale = deps.Stale
 	s.Stale.Mounts, s.Stale.Events = s.mounts, s.bus
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,

@@ -76,6 +76,9 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 			continue
 		}
 
+		d.Retention = doctor.Retention{Snapshots: r.Reach.Snapshots, Oldest: r.Reach.Oldest, Minimum: s.minRetention}
+		d.Shortfall = doctor.Shortfall(r.Plan.Shortfall())
+
 		d.Bucket = r.Plan.S3.Bucket
 		d.URL = "s3://" + path.Join(d.Bucket, r.Plan.PathPrefix)
 		d.Endpoint = r.Plan.Address()

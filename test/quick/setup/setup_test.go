@@ -36,6 +36,10 @@ type pod struct {
 }
 
 func newPod(t *testing.T, s3 s3test.Access, keyDigit string) *pod {
+	return newPodWith(t, s3, keyDigit, "")
+}
+
+func newPodWith(t *testing.T, s3 s3test.Access, keyDigit, moreConfig string) *pod {
 	p, secret := &pod{dir: t.TempDir()}, s3.Env()
 	secret["BACKUP_URL"], secret["UNSEAL_KEY"] = s3.URL("kit"), strings.Repeat(keyDigit, 64)
 	for name, value := range secret {
@@ -44,7 +48,7 @@ func newPod(t *testing.T, s3 s3test.Access, keyDigit string) *pod {
 	}
 	p.write(t, "config/recovery-kit.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: vault-recovery}\n")
 	p.write(t, "config/replicas", "1")
-	p.Cluster = cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf(config, p.dir), Env: p.env})
+	p.Cluster = cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf(config, p.dir) + moreConfig, Env: p.env})
 	return p
 }
 

@@ -1,0 +1,36 @@
+package server
+
+import (
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/settings"
+)
+
+const recommendedMinRetention = 7 * 24 * time.Hour
+
+func (c *Config) setMinRetention(f settings.Field) error {
+	if f.Value == "" { // an unset template variable must not turn the protection off
+		return f.Errorf("must be a duration such as 7d, or 0 for no minimum")
+	}
+
+	c.SnapshotMinRetention = new(time.Duration)
+	return settings.Duration(c.SnapshotMinRetention)(f)
+}
+
+// minRetention returns snapshot_min_retention, or its default.
+//
+// The chart's recommended=true is recognized by its blocks, instead of writing the setting. So a new image protects the backups
+// under an earlier chart too, and an earlier image meets no setting that it does not know.
+func (c *Config) minRetention() time.Duration {
+	if c.SnapshotMinRetention != nil {
+		return *c.SnapshotMinRetention
+	}
+
+	hasChartsDevice := slices.ContainsFunc(c.Audit.Devices, func(d audit.Spec) bool { return d.Path == "recommended" })
+	if hasChartsDevice && c.Restore != nil {
+		return recommendedMinRetention
+	}
+	return 0
+}
