@@ -94,11 +94,25 @@ func (s *clusterSetup) configureBackups(ctx context.Context) error {
 		settings["offsite_endpoint"] = bucket.Config{Endpoint: s.kit.secret["AWS_ENDPOINT_URL"], Bucket: s.kit.bucket.Bucket}.Address()
 	}
 
+	const sharedAdvice = "Choose another BACKUP_URL, or pass -allow-shared-prefix and set server.restore.clusterId"
 	if err := s.writeSchedule(ctx, settings, exists); err != nil {
 		if strings.Contains(err.Error(), "allow_shared_prefix") {
-			return fmt.Errorf("%w\n\nChoose another BACKUP_URL, or pass -allow-shared-prefix and set server.restore.clusterId", err)
+			return fmt.Errorf("%w\n\n%s", err, sharedAdvice)
 		}
 		return err
+	}
+
+	var status struct {
+		Data struct {
+			Paused bool
+			Reason string `json:"last_snapshot_error"`
+		}
+	}
+	if _, err := s.read(ctx, snapshotAutoPath+"status/recommended", &status); err != nil {
+		return err
+	}
+	if status.Data.Paused {
+		return answerf("The backup schedule is %s\n\n%s", printable(status.Data.Reason), sharedAdvice)
 	}
 
 	return s.write(ctx, snapshotAutoPath+"run/recommended", nil)

@@ -9,6 +9,7 @@ var warningCodes = []string{
 	"backup_behind",
 	"backup_failing",
 	"backup_location_unconfirmed",
+	"backup_paused",
 	"backup_stale",
 	"backup_unrestorable",
 	"backup_weakened",

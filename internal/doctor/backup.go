@@ -164,6 +164,8 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 	}
 
 	switch {
+	case s.Paused:
+		c.add(severity, "backup_paused", f.pauseFix(s), "%s", s.Problem)
 	case s.Rival:
 		c.add(severity, "backup_failing", s.rivalFix(), "%s", s.Problem)
 	case s.Taken.IsZero() && !s.Failing:

@@ -68,6 +68,8 @@ func TestOneFindingForEachBackupFault(t *testing.T) {
 		{"critical backup_stale", "operator setup", Schedule{Taken: now, Failing: true, Stale: true}},
 		{"critical backup_stale", "operator setup", Schedule{Failing: true, Stale: true}},
 		{"critical backup_unrestorable", "resume/", Schedule{Taken: now, Rehearsal: refused, Unrestorable: true, Copies: true}},
+		{"critical backup_paused", "unused prefix", Schedule{Paused: true, Stale: true}},
+		{"critical backup_paused", "\n# Or share the prefix", Schedule{Paused: true, Taken: now, Failing: true}},
 		{"critical restore_misconfigured", "operator setup", Schedule{Taken: now, RestoreBlock: refused}},
 		{"warning restore_misconfigured", "helm upgrade", Schedule{Taken: now, RestoreBlock: refused, RestorePinned: true}},
 	} {

@@ -145,6 +145,7 @@ type Schedule struct {
 	Endpoint string
 	Problem  string // a sentence
 	Failing  bool   // Problem is about the last attempt
+	Paused   bool   // Problem is about a pause
 	Rival    bool   // Problem is about another copy of the cluster
 	Stale    bool
 	Taken    time.Time     // of the last good snapshot, or zero

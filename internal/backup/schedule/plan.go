@@ -45,6 +45,9 @@ type Plan struct {
 
 	// OffsiteEndpoint is the endpoint that the owner has confirmed to be outside the cluster. Earlier releases ignore it.
 	OffsiteEndpoint string `json:"offsite_endpoint,omitempty"`
+
+	// Conflict is the [ProbeResult.Conflict] that pauses the plan, or "".
+	Conflict string `json:"conflict,omitempty"`
 }
 
 // S3 configures a plan's bucket.
@@ -72,7 +75,7 @@ func (p Plan) StorageType() string {
 }
 
 func (p Plan) keys() keys {
-	if p.S3 == nil && p.OnChange == 0 && p.Thinning == (Thinning{}) {
+	if p.S3 == nil && p.OnChange == 0 && p.Thinning == (Thinning{}) && p.Conflict == "" {
 		return basicKeys
 	}
 	return extendedKeys
@@ -142,7 +145,8 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 	}
 
 	st := Status{Since: time.Now().UTC()}
-	if exists && old.location() == p.location() {
+	hasRunHere := exists && old.location() == p.location() && old.Conflict == ""
+	if hasRunHere {
 		st, err = old.loadStatus(ctx, tx, name)
 		if err != nil {
 			return err
@@ -158,7 +162,7 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 	}
 
 	Delete(tx, name) // the plan may move between basicKeys and extendedKeys
-	if err := storage.PutJSON(tx, p.keys().status+name, st); err != nil {
+	if err := storage.PutJSON(tx, p.keys().status+name, p.withPause(st, name)); err != nil {
 		return err
 	}
 	return storage.PutJSON(tx, p.keys().config+name, p)

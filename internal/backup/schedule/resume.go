@@ -11,6 +11,10 @@ import (
 // Resume declares this cluster the one to restore, and reports whether the plan exists. It unpauses the plan and triggers
 // a snapshot, which supersedes what other copies of the cluster have stored so far.
 func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
+	if err := Unpause(ctx, tx, name); err != nil {
+		return false, err
+	}
+
 	p, ok, err := LoadPlan(ctx, tx, name)
 	if err != nil {
 		return false, err

@@ -47,9 +47,9 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 		return st, err
 	}
 	if restored {
-		return Status{}, nil
+		st = Status{}
 	}
-	return st, nil
+	return p.withPause(st, name), nil
 }
 
 // MarkAllDue makes every plan take a snapshot as soon as it runs. Call it before changing data while no Scheduler is running.

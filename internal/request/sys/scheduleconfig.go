@@ -26,7 +26,7 @@ type snapshotPlan struct {
 	S3            schedule.S3
 	Offsite       string `param:"offsite_endpoint,trim" help:"Repeat the bucket's endpoint to confirm that it is outside the cluster. The confirmation lapses if the endpoint changes."`
 	Autoload      bool   `param:"autoload_enabled" help:"Must be false, because snapshots are not loaded automatically. To load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME."`
-	AllowShared   bool   `param:"allow_shared_prefix,writeonly" help:"Create or move the schedule even if path_prefix has snapshots of another cluster. A restore from there then needs a cluster ID. Applies only to this request."`
+	AllowShared   bool   `param:"allow_shared_prefix,writeonly" help:"Store snapshots even if path_prefix has those of another cluster. A restore from there then needs a cluster ID. Without this, a new schedule is saved paused, and a running one is not moved. Applies only to this request."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
 }
 
@@ -104,46 +104,61 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 		return nil, engine.Invalidf("offsite_endpoint must be empty or the schedule's endpoint, which is %q", p.Address())
 	}
 
-	warnings, err := s.checkStorage(ctx, req, old, p, in.AllowShared)
+	found, err := s.checkStorage(ctx, req, old, p)
 	if err != nil {
 		return nil, err
 	}
 
-	var resp *engine.Response
-	if len(warnings) > 0 {
-		resp = &engine.Response{Warnings: warnings}
+	warnings := found.Warnings
+	isRunning := exists && old.Conflict == ""
+	alreadyShares := isRunning && p.SharesPrefix(old)
+	switch {
+	case found.Conflict == "":
+	case in.AllowShared || alreadyShares:
+		warnings = append(warnings, found.Conflict+
+			". This schedule never deletes those snapshots, but you will have to specify a cluster ID to restore from this prefix.")
+	case isRunning: // a pause would end its backups
+		return nil, engine.Invalidf("the schedule was not saved: %s. Use %s, or restore that cluster if you meant to. "+
+			"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID",
+			found.Conflict, schedule.OtherPrefix(name))
+	default: // an error would stop an initialize block before it creates the administrator
+		p.Conflict = found.Conflict
+		warnings = append(warnings, "The schedule was saved, but it is "+p.PauseReason(name)+".")
 	}
-	return resp, p.Save(ctx, c.Tx, name)
+
+	if err := p.Save(ctx, c.Tx, name); err != nil {
+		return nil, err
+	}
+	if in.AllowShared { // an earlier release may have paused it
+		if err := schedule.Unpause(ctx, c.Tx, name); err != nil {
+			return nil, err
+		}
+	}
+
+	if len(warnings) == 0 {
+		return nil, nil
+	}
+	return &engine.Response{Warnings: warnings}, nil
 }
 
-// checkStorage fails if p must not be saved with its bucket or directory. For a new schedule, old is the zero Plan.
-func (s scheduleRoutes) checkStorage(
-	ctx context.Context, req *engine.Request, old, p schedule.Plan, allowShared bool,
-) (warnings []string, err error) {
-	keepsPrefix := p.SharesPrefix(old)
-	if keepsPrefix && p.S3 == nil {
-		return nil, nil
+// checkStorage fails if p cannot use its bucket. For a new schedule, old is the zero Plan.
+// A conflict stays unless a listing disproves it. That of a directory cannot, because each node has its own.
+func (s scheduleRoutes) checkStorage(ctx context.Context, req *engine.Request, old, p schedule.Plan) (schedule.ProbeResult, error) {
+	if p.SharesPrefix(old) && p.S3 == nil {
+		return schedule.ProbeResult{Conflict: old.Conflict}, nil
 	}
 
 	result, err := s.probeOnce(ctx, req, p)
-	if err != nil {
-		if sameStorage(old, p) { // a full bucket fails the probe, and the remedy is to lower retain
-			return []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}, nil
-		}
-		return nil, engine.Invalidf("the schedule was not saved: %v", err)
+	if err == nil {
+		return result, nil
+	}
+	if !sameStorage(old, p) {
+		return result, engine.Invalidf("the schedule was not saved: %v", err)
 	}
 
-	switch {
-	case result.Conflict == "":
-		return result.Warnings, nil
-	case keepsPrefix || allowShared:
-		return append(result.Warnings, result.Conflict+
-			". This schedule never deletes those snapshots, but you will have to specify a cluster ID to restore from this prefix."), nil
-	}
-
-	return nil, engine.Invalidf("the schedule was not saved: %s. Use %s, or restore that cluster if you meant to. "+
-		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID",
-		result.Conflict, schedule.OtherPrefix(req.Data.String("name")))
+	// A full bucket fails the probe, and the remedy is to lower retain.
+	warning := "The schedule was saved, but the test of its bucket failed: " + err.Error()
+	return schedule.ProbeResult{Warnings: []string{warning}, Conflict: old.Conflict}, nil
 }
 
 // sameStorage reports whether two plans use the same location with the same settings and credentials.

@@ -111,7 +111,7 @@ type snapshotPlanStatus struct {
 	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that is not yet in a valid snapshot. 0 if there is no such change."`
 	StorageType       string    `json:"storage_type"`
 	Overdue           bool      `json:"overdue" help:"Whether the schedule has missed a whole interval, or a change has waited much longer than on_change."`
-	Paused            bool      `json:"paused" help:"Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket."`
+	Paused            bool      `json:"paused" help:"Whether the schedule is paused. A new schedule is paused if its prefix has snapshots of another cluster."`
 }
 
 type storedSnapshots struct {

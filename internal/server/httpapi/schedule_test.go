@@ -287,7 +287,7 @@ func TestNewClusterKeepsOldSnapshots(t *testing.T) {
 	}
 }
 
-func TestScheduleRefusesAnotherClustersPrefix(t *testing.T) {
+func TestRunningScheduleDoesNotMoveToAnotherClustersPrefix(t *testing.T) {
 	t.Parallel()
 	const path = autoPath + "config/r2"
 	bucket, dir := s3test.New(t), t.TempDir()
@@ -304,11 +304,9 @@ func TestScheduleRefusesAnotherClustersPrefix(t *testing.T) {
 		first.awaitBackup()
 		first.want(204, "", "POST", autoPath+"config/same-cluster", first.root, test.body)
 
-		second.want(400, "allow_shared_prefix", "POST", path, second.root, test.body)
-		second.want(404, "", "GET", path, second.root, "")
-
 		second.configure(strings.Replace(test.body, dir, dir+"/own", 1))
 		second.want(400, "allow_shared_prefix", "POST", path, second.root, test.body)
+		second.want(200, dir+"/own", "POST", autoPath+"run/r2", second.root, "")
 		second.want(200, "another cluster", "POST", path, second.root, fmt.Sprintf(`{"path_prefix":%q,"allow_shared_prefix":true}`, dir))
 		second.want(test.updateStatus, "", "POST", path, second.root, fmt.Sprintf(`{"path_prefix":%q,"file_prefix":"new","retain":3}`, dir+"/"))
 		second.want(204, "", "DELETE", path, second.root, "")

@@ -131,8 +131,8 @@ function One({ name, plan, status }: Schedule) {
       )}
       {open === 'resume' && (
         <Confirm title={`Resume the schedule ${name}?`} action="Resume" onClose={close} run={() => write(`${auto}/resume/${name}`).then(changed)}>
-          This cluster was restored from a snapshot. The original cluster has written to the bucket since the restore. Resume only if the original cluster is
-          shut down. To keep both clusters running, give this schedule a different prefix in the bucket.
+          Another cluster has snapshots in this location. If both use it, a restore cannot choose between them by itself. To avoid that, cancel and give this
+          schedule another prefix or directory.
         </Confirm>
       )}
     </section>
