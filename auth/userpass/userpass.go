@@ -51,6 +51,7 @@ func (m *Method) Routes() []engine.Route {
 			Exists:  m.users.Exists, Read: m.users.Read, Write: m.writeUser, Delete: m.users.Delete,
 		},
 		{Path: "users/{username}/password", Help: "Change a user's password.", Fields: slices.Concat(name, param.Fields[password]()), Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: m.writePassword},
+		m.checkPasswordRoute(name[0]),
 		{
 			Path: "users/{username}/policies", Help: "Change a user's policies.", Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: append(name[:1:1],

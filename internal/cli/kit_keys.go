@@ -73,6 +73,7 @@ func parseKitKeys(text string) (keys kitKeys, conflict bool) {
 		if keys.Shares != nil && !slices.Equal(keys.Shares, list.Shares) {
 			conflict = true
 		}
+		keys.earlierShares = append(keys.earlierShares, keys.Shares...)
 		keys.Shares, keys.otherThreshold = list.Shares, list.otherThreshold
 	}
 	return keys, conflict

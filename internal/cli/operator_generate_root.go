@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"errors"
 	"flag"
 	"math/big"
 	"net/http"
@@ -204,7 +206,7 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 		return apiError("Error reading the threshold", err)
 	}
 
-	keys, err := readShares(ctx, c, st.Required)
+	shares, err := readShares(ctx, c, st.Required)
 	if err != nil {
 		return err
 	}
@@ -212,7 +214,8 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 	ctx, release := c.shield(ctx)
 	defer release()
 
-	if err := requestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": keys}, st); err != nil {
+	keys, err := submitQuorums(ctx, client, shares, st)
+	if err != nil {
 		return apiError("Error submitting the keys", err)
 	}
 
@@ -229,6 +232,25 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 	return printDecodedRoot(c.printOnce, st.EncodedToken, otp)
 }
 
+// submitQuorums tries the candidates among shares until the server accepts one, and returns that. It updates st.
+func submitQuorums(ctx context.Context, client *api.Client, shares []string, st *api.GenerateRootStatusResponse) ([]string, error) {
+	quorums := candidateQuorums(shares, st.Required)
+	if quorums == nil {
+		quorums = [][]string{shares} // the server says what is wrong with them
+	}
+
+	var firstErr error
+	for _, quorum := range quorums {
+		err := requestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": quorum}, st)
+		refused, ok := errors.AsType[*api.ResponseError](err)
+		if !ok || refused.StatusCode != http.StatusBadRequest {
+			return quorum, err
+		}
+		firstErr = cmp.Or(firstErr, err)
+	}
+	return nil, firstErr
+}
+
 // readShares reads at least required shares, from a kit or separated by white space. A terminal prompts until there are enough.
 func readShares(ctx context.Context, c *call, required int) (shares []string, err error) {
 	text, err := c.secretArg(ctx, 0, "Unseal Key")
@@ -236,12 +258,15 @@ func readShares(ctx context.Context, c *call, required int) (shares []string, er
 		return nil, err
 	}
 
+	var earlier []string
 	shares = strings.Fields(text)
 	if isKit(text) {
 		shares, err = kitShares(text, "that you gave")
 		if err != nil {
 			return nil, err
 		}
+		keys, _ := parseKitKeys(text)
+		earlier = keys.earlierShares // a rerun of "operator setup" may have appended the cluster's first shares
 	}
 
 	for len(shares) < required {
@@ -251,7 +276,7 @@ func readShares(ctx context.Context, c *call, required int) (shares []string, er
 		}
 		shares = append(shares, strings.Fields(text)...)
 	}
-	return shares, nil
+	return append(earlier, shares...), nil
 }
 
 func printRoot(c *call, st *api.GenerateRootStatusResponse) error {

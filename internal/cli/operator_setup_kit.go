@@ -28,6 +28,8 @@ type kitKeys struct {
 	Password string   `json:"password"`
 
 	otherThreshold bool // the shares come from a kit that does not say "any three"
+
+	earlierShares []string // of the kit's lists before that of Shares
 }
 
 func readKitHeader(dir string) (string, error) {

@@ -73,8 +73,14 @@ func (s *clusterSetup) resumeWithKit(ctx context.Context) (err error) {
 	// The verdict on the kit follows a failure too, because the pod's copy of the keys expires.
 	finishErr := s.finishWithoutKit(ctx)
 	code := report(s.IO, finishErr)
-	if err := s.compareKit(); err != nil {
-		return err
+	secretErr := s.compareKit()
+	keysErr := s.testKitKeys(ctx)
+	if secretErr != nil {
+		report(s.IO, keysErr)
+		return secretErr
+	}
+	if keysErr != nil {
+		return keysErr
 	}
 	return silent(code)
 }
@@ -116,7 +122,7 @@ func (s *clusterSetup) compareKit() error {
 			strings.Join(problems, "\n  * "), s.rewriteAdvice())
 	}
 
-	fmt.Fprintln(s.Stderr, "\nThe kit's Secret is current, so no kit was added. Its password and key shares were not tested.")
+	fmt.Fprintln(s.Stderr, "\nThe kit's Secret is current, so no kit was added.")
 	s.warnOfMissingKeys(s.file.keys(s.kit))
 	if !s.file.hasCurrentSteps(s.kit) {
 		s.complain(ansiYellow, "Its recovery steps differ from this installation's. To update them, "+s.rewriteAdvice())

@@ -26,6 +26,7 @@ func ceremonyRoutes() []engine.Route {
 		{Name: "pgp_key", Help: "PGP key to encrypt the token with."},
 		{Name: "keys", Type: engine.StringList, Help: "All required key shares, to generate the token in this one request."},
 	}
+	quorum := []engine.Field{{Name: "keys", Type: engine.StringList, Help: "Exactly as many key shares as the threshold."}}
 	route := func(path, help string, fields []engine.Field, answer any) engine.Route {
 		return engine.Route{Path: path, Help: help, Fields: fields, Sudo: true, External: true, Write: notStreamed, Answers: engine.Answers{engine.Update: engine.Bare{Data: answer}}}
 	}
@@ -41,6 +42,7 @@ func ceremonyRoutes() []engine.Route {
 		seen(route("generate-root/attempt", "Start, read or cancel a root token generation.", root, RootStatus{})),
 		seen(route("generate-root", "Legacy path for generate-root/attempt.", root, RootStatus{})),
 		route("generate-root/update", "Submit a key share for the root token generation.", share, RootStatus{}),
+		route("generate-root/check", "Test key shares without generating a token or changing an attempt in progress.", quorum, SharesCheck{}),
 		route("rekey-recovery-key/first", "Create recovery keys for a self-initialized cluster, which starts without key holders. You must then verify the new keys at rekey-recovery-key/verify.", rekey[:4], RekeyResult{}),
 	}
 	for _, base := range []string{"rekey", "rekey-recovery-key"} {
@@ -99,6 +101,11 @@ type RootStatus struct {
 	PGPFingerprint   string `json:"pgp_fingerprint"`
 	OTP              string `json:"otp"`
 	OTPLength        int    `json:"otp_length"`
+}
+
+// SharesCheck is the result of testing key shares.
+type SharesCheck struct {
+	Valid bool `json:"valid" help:"Whether the key shares would generate a root token."`
 }
 
 // rekeyed is what a share is answered with: RekeyStatus, or RekeyResult after the last one.

@@ -167,7 +167,9 @@ func (c ceremonies) generateRoot(x *exchange) error {
 		}
 		st, err := c.Root.Update(x.ctx, nonce, share)
 		return answer(x, st, err)
-	case path != "attempt" && path != "update":
+	case path == "check" && isWrite(x.r.Method):
+		return c.checkShares(x)
+	case path != "attempt" && path != "update" && path != "check":
 		return engine.Errorf(engine.NotFound, "unsupported path")
 	}
 	return engine.ErrUnsupported
@@ -189,22 +191,50 @@ func (c ceremonies) rootInit(x *exchange) error {
 		return answer(x, st, err)
 	}
 
-	var shares [][]byte
-	defer func() {
-		for _, share := range shares {
-			clear(share)
-		}
-	}()
-	for _, key := range req.Keys {
-		share, err := DecodeShare(key)
-		if err != nil {
-			return err
-		}
-		shares = append(shares, share)
+	shares, err := decodeShares(req.Keys)
+	defer zeroShares(shares)
+	if err != nil {
+		return err
 	}
 
 	st, err := c.Root.Generate(x.ctx, req.OTP, req.PGPKey, shares)
 	return answer(x, st, err)
+}
+
+func (c ceremonies) checkShares(x *exchange) error {
+	req, err := decodeRequest[struct {
+		Keys []string `json:"keys"`
+	}](x)
+	if err != nil {
+		return err
+	}
+
+	shares, err := decodeShares(req.Keys)
+	defer zeroShares(shares)
+	if err != nil {
+		return err
+	}
+
+	result, err := c.Root.CheckShares(x.ctx, shares)
+	return answer(x, result, err)
+}
+
+// decodeShares returns the shares that it has decoded even after an error, so that the caller can zero them.
+func decodeShares(keys []string) (shares [][]byte, err error) {
+	for _, key := range keys {
+		share, err := DecodeShare(key)
+		if err != nil {
+			return shares, err
+		}
+		shares = append(shares, share)
+	}
+	return shares, nil
+}
+
+func zeroShares(shares [][]byte) {
+	for _, share := range shares {
+		clear(share)
+	}
 }
 
 // decodeToken serves sys/decode-token: what generate-root gave, made a token again

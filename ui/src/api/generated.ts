@@ -417,6 +417,10 @@ export interface components {
         AuthUserpassOwnUser: {
             username: string;
         };
+        AuthUserpassPasswordCheck: {
+            /** @description Whether the user exists and has this password. */
+            valid: boolean;
+        };
         AutopilotServer: {
             address: string;
             healthy: boolean;
@@ -3554,6 +3558,10 @@ export interface components {
             protocol_version: string;
             voter: boolean;
         };
+        SysSharesCheck: {
+            /** @description Whether the key shares would generate a root token. */
+            valid: boolean;
+        };
         SysSnapshotPlan: {
             autoload_enabled: boolean;
             aws_s3_bucket: string;
@@ -3593,7 +3601,7 @@ export interface components {
             next_snapshot_start: string;
             /** @description Whether the schedule has missed a whole interval, or a change has waited much longer than on_change. */
             overdue: boolean;
-            /** @description Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket. */
+            /** @description Whether the schedule is paused. A new schedule is paused if its prefix has snapshots of another cluster. */
             paused: boolean;
             /** Format: date-time */
             snapshot_start: string;
@@ -4760,6 +4768,14 @@ export interface components {
                     /** @enum {string} */
                     token_type?: "default" | "service" | "batch" | "default-service" | "default-batch";
                     ttl?: string;
+                };
+            };
+            "auth/userpass/users/{username}/check-password": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["AuthUserpassPasswordCheck"];
+                };
+                takes: {
+                    password?: string;
                 };
             };
             "auth/userpass/users/{username}/password": {
@@ -6949,6 +6965,12 @@ export interface components {
                     pgp_key?: string;
                 };
             };
+            "sys/generate-root/check": {
+                answers: components["schemas"]["SysSharesCheck"];
+                takes: {
+                    keys?: string[];
+                };
+            };
             "sys/generate-root/update": {
                 answers: components["schemas"]["SysRootStatus"];
                 takes: {
@@ -8070,6 +8092,7 @@ export type AuthLdapGroupInfo = components['schemas']['AuthLdapGroupInfo'];
 export type AuthLdapUserInfo = components['schemas']['AuthLdapUserInfo'];
 export type AuthShows = components['schemas']['AuthShows'];
 export type AuthUserpassOwnUser = components['schemas']['AuthUserpassOwnUser'];
+export type AuthUserpassPasswordCheck = components['schemas']['AuthUserpassPasswordCheck'];
 export type AutopilotServer = components['schemas']['AutopilotServer'];
 export type AutopilotState = components['schemas']['AutopilotState'];
 export type Change = components['schemas']['Change'];
@@ -8311,6 +8334,7 @@ export type SysSealStatus = components['schemas']['SysSealStatus'];
 export type SysSealStep = components['schemas']['SysSealStep'];
 export type SysSeenMount = components['schemas']['SysSeenMount'];
 export type SysServer = components['schemas']['SysServer'];
+export type SysSharesCheck = components['schemas']['SysSharesCheck'];
 export type SysSnapshotPlan = components['schemas']['SysSnapshotPlan'];
 export type SysSnapshotPlanStatus = components['schemas']['SysSnapshotPlanStatus'];
 export type SysStoredSnapshot = components['schemas']['SysStoredSnapshot'];

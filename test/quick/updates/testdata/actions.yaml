@@ -13,9 +13,9 @@ They log in, or issue, renew or revoke a credential: >
   sys/(leases/)?(renew|revoke)(/*)? sys/(leases/)?revoke-(force|prefix)/* sys/mfa/validate sys/wrapping/(wrap|rewrap|unwrap)
 
 They look something up, or compute a response: >
-  auth/approle/role/*/secret-id(-accessor)?/lookup auth/token/lookup(-accessor|-self)?
+  auth/approle/role/*/secret-id(-accessor)?/lookup auth/token/lookup(-accessor|-self)? auth/userpass/users/*/check-password
   identity/lookup/(entity|group) identity/oidc/(introspect|provider/*/userinfo) pki/(unified-)?ocsp ssh/lookup
-  sys/access/(dry-run/*|explain) sys/audit-hash/* sys/capabilities(-accessor|-self)? sys/decode-token
+  sys/access/(dry-run/*|explain) sys/audit-hash/* sys/capabilities(-accessor|-self)? sys/decode-token sys/generate-root/check
   sys/internal/(specs/openapi|ui/search) sys/(leases|wrapping)/lookup sys/storage/export
   (sys/tools|transit)/(hash|random)(/*){0,2} transit/(cmac|datakeys?|decrypt|encrypt|hmac|rewrap|sign|verify)(/*){1,2} transit/keys/*/csr
 
