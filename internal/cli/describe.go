@@ -120,7 +120,7 @@ var (
 	// sudoPaths need sudo on this server and are missing from the client library's list.
 	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|` +
 		`storage/export|storage/raft/(snapshot(-import|-auto/(resume|run)/.+)|cluster-ca/rotate)|` +
-		`rotate/keyring|rekey.*|seals/(apply|update)|generate-root.*)$`)
+		`rotate/keyring|rekey.*|seals/(apply|update)|generate-root.*)$|^auth/.+/users/[^/]+/check-password$`)
 	// pkiSudoPaths need sudo on a PKI engine. The client library knows them only for an engine at pki/.
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )
