@@ -126,7 +126,6 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/storage/raftstore/merge.go":        "the names of stored keys",
 		"internal/storage/raftstore/parse.go":        "checksums of a stream",
 		"internal/storage/raftstore/repair.go":       "a log file, encrypted, with zeros",
-		"internal/backup/schedule/installation.go":   "a record that is stored outside the barrier",
 		"internal/storage/seal/sealtest/sealtest.go": "a test's own keys",
 		"internal/storage/seal/tpm/pcr.go":           "values of PCRs",
 		"internal/storage/seal/tpm/primary.go":       "names of public keys",

@@ -120,10 +120,6 @@ func isSelectionError(err error) bool {
 
 // warnSkipped names the snapshots that the selection ignored, but that the user may want instead.
 func warnSkipped(c *call, chosen offsite.Snapshot) {
-	if url := chosen.Ignored; url != "" {
-		c.complain(ansiYellow, "WARNING! A restore ignores a later snapshot from another copy of the cluster. "+
-			"To use it, pass its URL: "+printable(url))
-	}
 	if url := chosen.Newer; url != "" {
 		c.complain(ansiYellow, "WARNING! A restore ignores a snapshot that may be newer, because it has no upload receipt. "+
 			"To use it, pass its URL: "+printable(url))

@@ -14,7 +14,7 @@ func (s Schedule) path(route string) string {
 	return quote("sys/storage/raft/snapshot-auto/" + route + "/" + s.Name)
 }
 
-func (s Schedule) isUsable() bool { return !s.Stale && s.Rehearsal == nil }
+func (s Schedule) isUsable() bool { return !s.Stale && s.Rehearsal == nil && !s.hasRivals() }
 
 // prefer returns the schedules that match, or all if none does.
 func prefer(all []Schedule, matches func(Schedule) bool) []Schedule {
@@ -32,6 +32,7 @@ func (f Facts) checkBackup(c *Check) {
 		if len(usableOffsite) == 0 || f.isKitSchedule(s) {
 			severity = Critical
 		}
+		s.checkRivals(c)
 		f.checkSchedule(c, s, severity)
 		f.checkWeakened(c, s)
 	}
@@ -166,8 +167,7 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 	switch {
 	case s.Paused:
 		c.add(severity, "backup_paused", f.pauseFix(s), "%s", s.Problem)
-	case s.Rival:
-		c.add(severity, "backup_failing", s.rivalFix(), "%s", s.Problem)
+	case s.hasRivals() && !s.Failing: // checkRivals has explained the rehearsal
 	case s.Taken.IsZero() && !s.Failing:
 		c.add(Unknown, "backup_not_rehearsed", rerun, "The schedule %q is taking its first snapshot", s.Name)
 	case s.Taken.IsZero():
@@ -180,9 +180,6 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself. %s",
 			s.Name, cause)
 	case s.Unrestorable:
-		if s.Copies {
-			fix = s.copiesFix()
-		}
 		c.add(severity, "backup_unrestorable", fix,
 			"The backup of the schedule %q failed its rehearsal: %v. %s", s.Name, s.Rehearsal, cause)
 	case s.Failing && s.Rehearsal != nil:
@@ -194,22 +191,6 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 	case s.Rehearsal != nil:
 		c.add(Unknown, "backup_not_rehearsed", f.repairFix(s), "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
 	}
-}
-
-// rivalFix offers both histories. Owners paste a whole fix, so a command that may choose the wrong one is a comment.
-func (s Schedule) rivalFix() string {
-	resume := "vault write -f " + s.path("resume")
-	if s.RivalAhead {
-		return "vault operator raft snapshot load " + quoteURL(s.RivalURL) + "  # to read its secrets with -snapshot-id\n" +
-			offerRestore("Then", s.RivalURL) + "\n" +
-			"# Or give up that snapshot's changes: " + resume
-	}
-
-	resume += "  # after you have stopped the other cluster, if there is one"
-	if s.RivalURL == "" {
-		return resume
-	}
-	return resume + "\n" + offerRestore("Or", s.RivalURL)
 }
 
 // duration formats d in its largest fitting unit.

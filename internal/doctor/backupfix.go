@@ -66,16 +66,6 @@ func (f Facts) newPrefixFix(s Schedule) string {
 	return "vault write " + s.path("config") + " path_prefix=<NEW_PREFIX>"
 }
 
-// copiesFix changes nothing when it is pasted, because only the owner can choose between the copies.
-func (s Schedule) copiesFix() string {
-	fix := "vault read " + s.path("snapshots") + "\n" +
-		"# To keep this cluster's data, stop the other copy, and run: vault write -f " + s.path("resume")
-	for _, url := range s.CopyURLs {
-		fix += "\n" + offerRestore("Or", url)
-	}
-	return fix
-}
-
 // quoteURL gives a placeholder for a name from a bucket with a line break, which would end a comment despite the quotes.
 func quoteURL(url string) string {
 	if strings.ContainsFunc(url, unicode.IsControl) {

@@ -146,7 +146,6 @@ type Schedule struct {
 	Problem  string // a sentence
 	Failing  bool   // Problem is about the last attempt
 	Paused   bool   // Problem is about a pause
-	Rival    bool   // Problem is about another copy of the cluster
 	Stale    bool
 	Taken    time.Time     // of the last good snapshot, or zero
 	Behind   time.Duration // the age of the oldest change that it lacks
@@ -159,18 +158,15 @@ type Schedule struct {
 	Peers            []netip.Addr // where the bucket has responded; the zero Addr is a proxy
 	ConfirmedOffsite bool         // by the owner, for this Endpoint
 
-	RivalURL   string // that copy's newest snapshot, or ""
-	RivalAhead bool   // this cluster began with older data than that snapshot has
+	Rivals Rivals
 
 	Listed       time.Time // when the bucket was last checked
 	Rehearsed    time.Time
-	Rehearsal    error    // nil: a restore would work
-	Unrestorable bool     // Rehearsal proves that it would not
-	Rehearsing   bool     // Rehearsal only says that there is no result yet
-	Shared       bool     // Rehearsal is about another cluster's snapshots
-	Copies       bool     // Rehearsal is about another copy of this cluster
-	CopyURLs     []string // the newest snapshot of each such copy
-	RestoreBlock error    // why the configuration's restore block would not choose this schedule's snapshot
+	Rehearsal    error // nil: a restore would work
+	Unrestorable bool  // Rehearsal proves that it would not
+	Rehearsing   bool  // Rehearsal only says that there is no result yet
+	Shared       bool  // Rehearsal is about another cluster's snapshots
+	RestoreBlock error // why the configuration's restore block would not choose this schedule's snapshot
 
 	RestorePinned    bool   // the restore block names a time or a snapshot
 	RestoreClusterID string // this cluster's ID, if the restore block names another

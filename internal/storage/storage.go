@@ -114,8 +114,10 @@ type Watcher struct {
 	Wants func(Batch) bool
 	// Applied is called like Batch.Applied, for each selected batch and for each Merge.
 	Applied func(version uint64)
-	// Invalidates is a key that each of those also deletes, in the same commit. They must not write it. It may be empty.
-	Invalidates string
+	// Mark returns a write that each selected batch also commits. The batch must not have its key.
+	Mark func() Write
+	// MarkMerge is Mark for a Merge, so its key must not exist.
+	MarkMerge func() Write
 }
 
 // Check demands that Key is at Version when the batch is applied (0: absent).

@@ -61,7 +61,7 @@ func (f fixture) wantFiles(dir string, want ...string) {
 func TestLastFileIsASnapshot(t *testing.T) {
 	f, dir := newDirectoryFixture(t)
 	first := f.add(original(), 1, 10)
-	second := f.add(restored("next", first, 2), 2, 3)
+	second := f.add(restored("next", first), 2, 3)
 
 	// Release b1d21557 finds every receipt but the newest, and "cp *" copies them all.
 	f.wantFiles(dir, first.Key, first.Key+".json", newestReceipt(second), second.Key)

@@ -3,6 +3,8 @@ package offsite
 import (
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 )
 
 // Reasons why no snapshot is usable, for [errors.Is]. Failed requests match the errors of package bucket instead.
@@ -26,6 +28,26 @@ var errTooManyObjects = errors.New("too many objects")
 type CopiesError struct {
 	error
 	Choices []Snapshot
+}
+
+func newCopiesError(url string, choices []Snapshot) error {
+	var described []string
+	for _, s := range choices {
+		described = append(described, fmt.Sprintf("%s (last change: %s)", s.URL, FormatTime(s.LastChange())))
+	}
+
+	parted := choices[0].Changes().LastShared(choices[1].Changes()).Time
+	refusal := refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, and each may have changes that the other lacks "+
+		"(last shared change: %s); specify the snapshot to use: %s", url, FormatTime(parted), strings.Join(described, " or "))
+	return &CopiesError{refusal, choices}
+}
+
+// FormatTime formats the time of a change, which earlier releases did not record.
+func FormatTime(t time.Time) string {
+	if t.IsZero() {
+		return "unknown"
+	}
+	return t.UTC().Format(time.RFC3339)
 }
 
 // Unwrap returns the refusal.

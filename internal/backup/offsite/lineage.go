@@ -5,116 +5,109 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// Lineage has the newest snapshot of each installation of one cluster, newest first. [Lineage.Judge] needs nothing else from the bucket.
+// Lineage has the snapshots of one cluster that may have changes of their own, newest first. It is all that the rule needs.
 type Lineage []head
 
-// head is the newest snapshot of an installation. Its Receipt is nil if it is unreadable, or cannot affect the verdict.
+// head is the newest snapshot of an installation, or one that a clone uploaded at the same time.
+// Its Receipt is nil if it is unreadable, or cannot affect the verdict.
 type head struct {
 	Snapshot
-	lastStored time.Time // of any of the installation's snapshots, by the bucket's clock
-
-	// legacy is the last snapshot from an earlier release's writer, if later writers followed.
-	// Their receipts do not record what it superseded.
-	legacy Snapshot
+	newestIndex uint64 // of the installation
 }
 
-// Lineage reads the receipts that decide between the installations of w's cluster in l. If w is alone, it sends no request.
-// It reuses the receipts in known. After an error the result still has every installation, but lacks receipts.
+// Lineage returns the snapshots in l that other installations of w's cluster have stored. It reads the receipts that w has not
+// found obsolete before, unless they are in known. After an error the result only lacks receipts.
 func (c *Catalog) Lineage(ctx context.Context, l Listing, w Writer, known Lineage) (Lineage, error) {
-	snapshots := filter(l.withReceipts(), func(s Snapshot) bool { return s.ClusterID == w.ClusterID })
+	snapshots := filter(l.withReceipts(), func(s Snapshot) bool {
+		return s.ClusterID == w.ClusterID && s.Installation() != InstallationOf(w.ID)
+	})
 	for i, s := range snapshots {
 		if at := slices.IndexFunc(known, func(h head) bool { return h.Key == s.Key }); at >= 0 {
 			snapshots[i].Receipt = known[at].Receipt
 		}
 	}
-	return c.readLineage(ctx, snapshots, InstallationOf(w.ID))
+
+	self := w.asSnapshot(nil)
+	return c.readLineage(ctx, snapshots, func(h head) bool { return !self.names(h) })
 }
 
-// contenders returns [Verdict.Contenders] for one or more snapshots of a cluster.
-func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
-	lineage, err := c.readLineage(ctx, snapshots, snapshots[0].Installation())
-	if err != nil {
-		return nil, err
-	}
-	return lineage.Judge(Self{}).Contenders, nil
+// HasForkOf reports whether another cluster has used w's ID too, and has taken a new one.
+func (l Lineage) HasForkOf(w Writer) bool {
+	return slices.ContainsFunc(l, func(h head) bool { return h.Receipt != nil && h.Receipt.ForkedFrom == w.ID })
 }
 
-// readLineage ignores deleted snapshots unless all are deleted. So deleting a copy's snapshots removes that copy.
-// It reads no receipt if own is the only installation.
-func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, own string) (Lineage, error) {
-	installations := groupByInstallation(prefer(snapshots, isLive))
-
-	var lineage Lineage
-	for _, snapshots := range installations {
-		last := slices.MaxFunc(snapshots, func(a, b Snapshot) int { return a.storedAt.Compare(b.storedAt) })
-		lineage = append(lineage, head{Snapshot: snapshots[0], lastStored: last.storedAt})
-	}
-	slices.SortFunc(lineage, compareNewestFirst)
-	if len(lineage) == 1 && lineage[0].Installation() == own {
-		return lineage, nil
-	}
-
-	// An outlasted installation is obsolete. Its receipts matter only if all that outlast it are unchanged copies.
-	for i, h := range lineage {
-		newer := lineage[:i]
-		if slices.ContainsFunc(newer, func(other head) bool { return other.outlasts(h) && !other.receipt().Unchanged }) {
-			continue
-		}
-
-		err := c.readHead(ctx, &lineage[i], installations[h.Installation()])
-		mayBeArchived := slices.ContainsFunc(newer, func(other head) bool { return other.outlasts(h) })
-		if err != nil && !mayBeArchived {
-			return lineage, err
-		}
-	}
-	return lineage, nil
+// UsesBranch reports whether the node with that branch has uploaded one of the snapshots.
+func (l Lineage) UsesBranch(snapshots []Snapshot, branch string) bool {
+	return slices.ContainsFunc(l, func(h head) bool {
+		isListed := slices.ContainsFunc(snapshots, func(s Snapshot) bool { return s.Key == h.Key })
+		return isListed && h.Receipt != nil && h.Receipt.Branch == branch
+	})
 }
 
-func compareNewestFirst(a, b head) int {
-	return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.WriterID, a.WriterID))
-}
+// contenders returns [Lineage.Contenders] for one or more snapshots of a cluster, which are sorted newest first.
+// It ignores deleted snapshots unless all are deleted. So deleting a copy's snapshots discards that copy.
+func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) (contenders []Snapshot, err error) {
+	snapshots = prefer(snapshots, isLive)
 
-// readHead adds the receipts to h. snapshots are those of its installation, newest first.
-func (c *Catalog) readHead(ctx context.Context, h *head, snapshots []Snapshot) (err error) {
-	h.Snapshot, err = c.withReceipt(ctx, snapshots)
-	if err != nil {
-		return err
-	}
-
-	// An earlier release's writer ID has no suffix, so it equals the installation ID.
-	newestLegacy := slices.IndexFunc(snapshots, func(s Snapshot) bool { return s.WriterID == s.Installation() })
-	if newestLegacy > 0 { // at 0, it is h.Snapshot itself
-		h.legacy, err = c.withReceipt(ctx, snapshots[newestLegacy:])
-	}
-	return err
-}
-
-// withReceipt returns the first snapshot with its receipt. If that is unreadable, it tries the writer's two earlier receipts.
-func (c *Catalog) withReceipt(ctx context.Context, snapshots []Snapshot) (Snapshot, error) {
-	s := snapshots[0]
-	for i, earlier := range snapshots[:min(3, len(snapshots))] {
-		if s.Receipt != nil || earlier.WriterID != s.WriterID {
+	// Providers charge for each request, and the newest receipt usually names all the others.
+	isNewest := func(h head) bool { return h.Installation() == snapshots[0].Installation() }
+	for _, wants := range []func(head) bool{isNewest, func(head) bool { return true }} {
+		var lineage Lineage
+		lineage, err = c.readLineage(ctx, snapshots, wants)
+		contenders = lineage.Contenders()
+		if len(contenders) == 1 {
 			break
 		}
-
-		receipt, err := c.Receipt(ctx, earlier)
-		isForbiddenVersion := earlier.Deleted() && errors.Is(err, bucket.ErrPermission)
-		if errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) || isForbiddenVersion {
-			continue
-		}
-		if err != nil {
-			return s, err
-		}
-
-		if i > 0 { // it has the same ancestors, but says nothing about the later data
-			receipt = &Receipt{Origin: receipt.Origin, Supersedes: receipt.Supersedes, Copy: receipt.Copy, Cloned: receipt.Cloned}
-		}
-		s.Receipt = receipt
 	}
-	return s, nil
+
+	if len(contenders) == 1 && contenders[0].Receipt != nil {
+		return contenders, nil // an obsolete snapshot may be archived
+	}
+	return contenders, err
+}
+
+// readLineage reads the receipts of the installations that wants selects.
+func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, wants func(head) bool) (lineage Lineage, err error) {
+	for _, installation := range groupByInstallation(snapshots) {
+		newest := head{installation[0], installation[0].Index}
+		if wants(newest) {
+			err = cmp.Or(c.readHead(ctx, &newest), err)
+		}
+		lineage = append(lineage, newest)
+
+		for _, s := range filter(installation[1:], newest.missed) {
+			concurrent := head{s, newest.Index}
+			err = cmp.Or(c.readHead(ctx, &concurrent), err)
+			lineage = append(lineage, concurrent)
+		}
+	}
+
+	slices.SortFunc(lineage, func(a, b head) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
+	return lineage, err
+}
+
+// missed reports whether s has the writer of h, but was stored without that writer's knowledge.
+func (h head) missed(s Snapshot) bool {
+	if h.Receipt == nil || len(h.Receipt.Changes) == 0 {
+		return false
+	}
+	return s.WriterID == h.WriterID && s.schedule == h.schedule && s.Index > h.Receipt.PreviousIndex
+}
+
+// readHead adds the receipt to h. One that will stay unreadable is no error: it only proves nothing.
+func (c *Catalog) readHead(ctx context.Context, h *head) (err error) {
+	if h.Receipt != nil {
+		return nil
+	}
+
+	h.Receipt, err = c.Receipt(ctx, h.Snapshot)
+	isForbiddenVersion := h.Deleted() && errors.Is(err, bucket.ErrPermission)
+	if errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) || isForbiddenVersion {
+		return nil
+	}
+	return err
 }

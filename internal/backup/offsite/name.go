@@ -27,37 +27,22 @@ var namePattern = sync.OnceValue(func() *regexp.Regexp {
 // Writer identifies one schedule of one cluster, between two restores.
 type Writer struct {
 	ClusterID string
-	ID        string  // from NewWriterID; shared by the cluster's nodes and schedules, and new after every restore
-	Schedule  string  // the schedule's name, so that schedules can share a prefix
-	Origin    *Origin // nil if the cluster was never restored
+	ID        string // from NewWriterID; shared by the cluster's nodes and schedules
+	Schedule  string // the schedule's name, so that schedules can share a prefix
 
-	Supersedes map[string]uint64 // by installation ID, the index up to which that installation's snapshots are obsolete
-	Copy       bool              // the installation began with a restore, and may be a test copy
-	Cloned     []string          // the revisions with which a clone of this cluster's volumes may have begun
+	Supersedes map[string]uint64 // by installation ID, the last snapshot that the cluster has found obsolete
+	ForkedFrom string            // the cluster's previous ID, if a clone or a reverted volume has used that too
 }
 
-// Origin identifies the source of a restored cluster.
-type Origin struct {
-	Writer   string    `json:"writer,omitempty"` // the writer ID in the restored snapshot, if it had one
-	Index    uint64    `json:"index,omitempty"`  // the Raft index of the restored snapshot; 0 if an earlier release restored it
-	Restored time.Time `json:"restored"`
-}
-
-// NewID returns a random installation ID. An installation is one Raft log: a rollback continues it, and a restore into an
-// empty server starts another. The ID is short, because it is part of file names, and need only be unique within a cluster.
-func NewID() string {
-	var id [4]byte
+// NewWriterID returns a random installation ID and a suffix. Earlier releases change only the suffix after a rollback.
+// The IDs are short, because they are part of file names, and need only be unique within a cluster.
+func NewWriterID() string {
+	var id [8]byte
 	rand.Read(id[:])
-	return hex.EncodeToString(id[:])
+	return hex.EncodeToString(id[:4]) + "-" + hex.EncodeToString(id[4:])
 }
 
-// NewWriterID returns the installation ID with a random suffix.
-func NewWriterID(installation string) string { return installation + "-" + NewID() }
-
-// NewRevision returns a random [Receipt.Revision] for data that the installation changed last.
-func NewRevision(installation string) string { return installation + "-" + NewID() + NewID() }
-
-// InstallationOf returns the installation ID in a writer ID or a revision. Each writer of an earlier release is an installation of its own.
+// InstallationOf returns the installation ID in a writer ID. The Raft index orders the snapshots of one installation.
 func InstallationOf(writerID string) string {
 	id, _, _ := strings.Cut(writerID, "-")
 	return id
@@ -89,7 +74,6 @@ type Snapshot struct {
 	Previous string   // set by Select: the URL of the snapshot before, to offer if this one is damaged
 	Skipped  string   // set by Select: the URL of a deleted snapshot that the user may have wanted instead
 	Newer    string   // set by Select: the URL of a snapshot without a receipt that may be newer
-	Ignored  string   // set by Select: the URL of a later snapshot from another copy of the cluster
 
 	schedule string
 	storedAt time.Time // by the bucket's clock; zero if unknown

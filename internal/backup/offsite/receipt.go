@@ -7,11 +7,15 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/backup/changes"
 )
 
 const (
 	receiptVersion = 1
 	maxReceiptSize = 16 << 10
+	// MaxReceiptChanges keeps a receipt below that size. Supersedes proves what is older.
+	MaxReceiptChanges = 64
 )
 
 // Receipt records that a snapshot was read back and checked. It is not signed: it detects accidents only.
@@ -26,20 +30,24 @@ type Receipt struct {
 	ServerVersion string    `json:"server_version,omitempty"`
 	Writer        string    `json:"writer"`
 	Schedule      string    `json:"schedule"`
-	Origin        *Origin   `json:"origin,omitempty"`
+	Term          uint64    `json:"term,omitempty"`
 
-	Term       uint64            `json:"term,omitempty"`
-	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
-	Copy       bool              `json:"copy,omitempty"`
+	Changes       changes.Set       `json:"changes,omitempty"`        // the newest; earlier releases wrote none
+	Supersedes    map[string]uint64 `json:"supersedes,omitempty"`     // see [Verdict.Supersedes]
+	Branch        string            `json:"branch,omitempty"`         // of the node that uploaded
+	PreviousIndex uint64            `json:"previous_index,omitempty"` // of the schedule's previous upload
+	ForkedFrom    string            `json:"forked_from,omitempty"`    // see [Writer.ForkedFrom]
 
-	// Revision names the data. Snapshots of one revision differ only in what does not trigger a backup, such as logins.
-	// It is empty if it is unknown.
-	Revision string `json:"revision,omitempty"`
-	// Unchanged means that the writer is a copy, and still has the revision with which it began.
-	Unchanged bool     `json:"unchanged,omitempty"`
-	Cloned    []string `json:"cloned,omitempty"` // see [Writer.Cloned]
-	// Terms has the index of the schedule's last earlier upload in each recent Raft term. Retention may have deleted those.
-	Terms map[uint64]uint64 `json:"terms,omitempty"`
+	// Only earlier releases wrote these.
+	Origin    *Origin `json:"origin,omitempty"`
+	Revision  string  `json:"revision,omitempty"`  // starts with the installation that changed the data last
+	Unchanged bool    `json:"unchanged,omitempty"` // the writer is a copy, and has made no change
+}
+
+// Origin is the snapshot with which a restored cluster began.
+type Origin struct {
+	Writer string `json:"writer,omitempty"`
+	Index  uint64 `json:"index,omitempty"` // 0 if it is unknown
 }
 
 // Receipt reads the receipt of s. The error matches [bucket.ErrNotFound] if there is none, and [ErrDamaged] if it is invalid.

@@ -83,7 +83,9 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 		return Snapshot{}, damagedError(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
 
-	s.Receipt, err = c.Receipt(ctx, s)
+	if s.Receipt == nil {
+		s.Receipt, err = c.Receipt(ctx, s)
+	}
 	if errors.Is(err, bucket.ErrNotFound) {
 		return s, damagedError(s, "its upload receipt (a .json file) has just been deleted")
 	}
@@ -91,7 +93,6 @@ func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, err
 		return s, err
 	}
 
-	s.Ignored = ignoredURL(s, candidates)
 	s.Newer, err = checkUnverified(s, slices.Concat(l.Unverified, foreign), q)
 	if err != nil {
 		return Snapshot{}, err
@@ -149,16 +150,6 @@ func skippedURL(chosen Snapshot, matching []Snapshot) string {
 	return ""
 }
 
-// ignoredURL returns the URL of a later snapshot of another installation, unless chosen supersedes it.
-func ignoredURL(chosen Snapshot, candidates []Snapshot) string {
-	for _, s := range filter(candidates, isLive) {
-		if s.Installation() != chosen.Installation() && s.Created.After(chosen.Created) && !chosen.supersedes(s) {
-			return s.URL
-		}
-	}
-	return ""
-}
-
 // newestOfCluster returns the newest of one cluster's candidates, unless several installations contend.
 // all includes the snapshots after the query's time, which show which installation continued. Both are sorted newest first.
 func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapshot) (Snapshot, error) {
@@ -170,26 +161,23 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if len(contenders) == 1 {
-		return matching[contenders[0].Installation()][0], nil
-	}
 
-	var choices []string
-	var newest []Snapshot
+	var choices []Snapshot
 	for _, s := range contenders {
-		newest = append(newest, matching[s.Installation()][0])
-		choice := matching[s.Installation()][0].URL
-		// A cluster without an origin need not be the original: it may have restored a snapshot from before the first schedule.
-		if r := s.Receipt; r != nil && r.Origin != nil {
-			choice += " (from the cluster that was restored, or noticed a copy, at " + r.Origin.Restored.UTC().Format(time.RFC3339) + ")"
+		// The query's time or a delete marker may select another snapshot of that installation.
+		newest := matching[s.Installation()][0]
+		isCandidate := slices.ContainsFunc(candidates, func(other Snapshot) bool { return other.Key == s.Key })
+		isSurpassed := newest.Deleted() && newest.Index > s.Index
+		if !isCandidate || isSurpassed {
+			s = newest
 		}
-		choices = append(choices, choice)
+		choices = append(choices, s)
 	}
 
-	refusal := refusalError(ErrCopies, "at least two copies of the cluster wrote to %s, "+
-		"and each may have data that the others lack; specify the snapshot to use: %s",
-		c.URL(), strings.Join(choices, " or "))
-	return Snapshot{}, &CopiesError{refusal, newest}
+	if len(choices) > 1 {
+		return Snapshot{}, newCopiesError(c.URL(), choices)
+	}
+	return choices[0], nil
 }
 
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {

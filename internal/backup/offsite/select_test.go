@@ -28,10 +28,10 @@ func (f fixture) wantRefused(q offsite.Query, want error, mentions ...string) {
 	}
 }
 
-func restored(id string, from offsite.Snapshot, atHour int) offsite.Writer {
+func restored(id string, from offsite.Snapshot) offsite.Writer {
 	w := original()
-	w.ID, w.Origin = id, &offsite.Origin{Writer: from.WriterID, Index: from.Index, Restored: hour(atHour)}
-	w.Supersedes, w.Copy = map[string]uint64{from.Installation(): from.Index}, true
+	w.ID = id
+	w.Supersedes = map[string]uint64{from.Installation(): from.Index}
 	return w
 }
 
@@ -156,46 +156,42 @@ func TestIndexOrdersAnInstallation(t *testing.T) {
 func TestSelectAfterRestores(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.add(original(), 1, 10), f.add(original(), 2, 20)
-	behind := f.add(restored("behind", second, -24*30), -24*30, 3)
+	behind := f.add(restored("behind", second), -24*30, 3)
 	f.wantSelected(offsite.Query{}, behind)
-	last := f.add(restored("next", behind, 5), 5, 3)
+	last := f.add(restored("next", behind), 5, 3)
 	f.wantSelected(offsite.Query{}, last)
 
 	// An older snapshot was restored: by a test copy, or to undo a mistake. Only the owner knows.
-	w := restored("earlier", first, 6)
+	w := restored("earlier", first)
 	earlier := f.add(w, 6, 3)
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, earlier.URL, last.URL)
 	lineage, err := f.Lineage(t.Context(), f.list(), w, nil)
-	verdict := lineage.Judge(offsite.Self{Writer: w})
-	if err != nil || verdict.Rival == nil || verdict.Rival.URL != last.URL {
-		t.Errorf("the rival is %+v, %v", verdict.Rival, err)
+	if rivals := lineage.Judge(w, nil).Rivals; err != nil || len(rivals) != 1 || rivals[0].URL != last.URL {
+		t.Errorf("the rivals are %+v, %v", rivals, err)
 	}
-	w.Supersedes = verdict.LastIndexes
+	_, w.Supersedes = lineage.All()
 	f.wantSelected(offsite.Query{}, f.add(w, 7, 4))
 }
 
 func TestSelectRefusesConcurrentInstallations(t *testing.T) {
 	f := newFixture(t)
 	first := f.add(original(), 1, 10)
-	drill := f.add(restored("drill", first, 2), 3, 11)
+	drill := f.add(restored("drill", first), 3, 11)
 	second := f.add(original(), 4, 20)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" or "+drill.URL+" (from the cluster that was restored, or noticed a copy, at 2026-03-01T02:00:00Z)")
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" (last change: unknown) or "+drill.URL)
 	f.wantRefused(offsite.Query{At: hour(3)}, offsite.ErrAmbiguous)
 	f.wantSelected(offsite.Query{At: hour(2)}, first)
-	later := f.add(original(), 3+7*24, 40)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous) // only the writer's clock says that a week has passed
-	f.server.SetModified(later.Key, time.Now().Add(7*24*time.Hour+time.Minute))
-	f.wantSelected(offsite.Query{}, later)
+
+	later := f.add(original(), 3+365*24, 40)
+	f.server.SetModified(later.Key, time.Now().AddDate(1, 0, 0))
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous) // no time decides
 }
 
-func TestSelectAmongWritersOfEarlierReleases(t *testing.T) {
+func TestUnreadableReceiptOfAnObsoleteSnapshot(t *testing.T) {
 	f := newFixture(t)
-	f.add(original(), 1, 10)
-	w := original()
-	w.ID, w.Origin = "restored", &offsite.Origin{Writer: "original", Restored: hour(2)}
-	f.wantSelected(offsite.Query{}, f.add(w, 2, 3))
-	w.ID, w.Origin = "restored-rollback", &offsite.Origin{Writer: "restored", Index: 3, Restored: hour(3)}
-	f.wantSelected(offsite.Query{}, f.add(w, 3, 9))
-	f.add(original(), 4, 11)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
+	lost := f.add(original(), 5, 10) // its clock was ahead, so its receipt is read first
+	next := f.add(restored("next", lost), 2, 3)
+
+	f.server.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Get, Suffix: "_10.snap.json"})
+	f.wantSelected(offsite.Query{}, next)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
@@ -26,9 +27,10 @@ type Upload struct {
 	Index, Term uint64    // of the last Raft entry in the snapshot
 
 	ClusterName, ServerVersion string // for the receipt; optional
-	Revision                   string // see [Receipt]
-	Unchanged                  bool
-	Terms                      map[uint64]uint64
+
+	Changes       changes.Set
+	Branch        string // see [Receipt]
+	PreviousIndex uint64
 
 	// Check receives the snapshot as it is read back. An error fails the upload. It may be nil.
 	Check func(io.Reader) error
@@ -68,14 +70,12 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		ServerVersion: u.ServerVersion,
 		Writer:        s.WriterID,
 		Schedule:      u.Writer.Schedule,
-		Origin:        u.Writer.Origin,
 		Term:          u.Term,
+		Changes:       u.Changes.Newest(MaxReceiptChanges),
 		Supersedes:    u.Writer.Supersedes,
-		Copy:          u.Writer.Copy,
-		Revision:      u.Revision,
-		Unchanged:     u.Unchanged,
-		Cloned:        u.Writer.Cloned,
-		Terms:         u.Terms,
+		Branch:        u.Branch,
+		PreviousIndex: u.PreviousIndex,
+		ForkedFrom:    u.Writer.ForkedFrom,
 	}
 
 	if d, ok := c.store.(directory); ok {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
@@ -76,10 +77,12 @@ func TestVector(t *testing.T) {
 	f := newFixture(t)
 	u := upload(offsite.Writer{
 		ClusterID: "0b1f6c1e-5d0a-4c57-9a3e-7f2d8c4b6a90", ID: "9f86d081-884c7d65", Schedule: "offsite",
-		Origin:     &offsite.Origin{Writer: "2c26b46b-68ffc68f", Index: 7, Restored: time.Date(2026, 2, 1, 8, 30, 0, 0, time.UTC)},
-		Supersedes: map[string]uint64{"2c26b46b": 7}, Copy: true,
+		Supersedes: map[string]uint64{"2c26b46b": 7},
 	}, 12, 42)
 	u.Term = 3
+	u.Branch = "5d41402abc4b2a76"
+	u.PreviousIndex = 30
+	u.Changes = changes.Set{{Branch: "7d793037a0760186", Index: 6, Time: hour(8)}, {Branch: u.Branch, Index: 40, Time: hour(11)}}
 	u.ClusterName, u.ServerVersion, u.Created = "prod", "1.0.0", u.Created.In(time.FixedZone("", 3600))
 	s, err := f.Upload(t.Context(), u)
 	page, pageErr := os.ReadFile("../../../docs/format/bucket.md")

@@ -1,199 +1,126 @@
 package offsite
 
 import (
+	"maps"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/backup/changes"
 )
 
-// This file has all rules for which installation's snapshot takes precedence. They read no bucket, store or clock.
-// verdict_test.go has the table of cases.
+// This file has the rule: a snapshot is obsolete only if another has all its changes. To discard a snapshot is to add its changes.
 
-// abandonedAfter is how long an installation must outlast another to make it obsolete.
-// Nothing deletes the snapshots of a copy, so without a limit a forgotten one would block every later restore.
-const abandonedAfter = 7 * 24 * time.Hour
+// maxSuperseded keeps a receipt below its size limit.
+const maxSuperseded = 300
 
-// Self is what a running schedule knows about its own cluster. A restore uses the zero value.
-type Self struct {
-	Writer   Writer
-	Revision string // of its data; see [Receipt.Revision]
-
-	// RestoredTerm is the Raft term of the snapshot that created this copy, or 0.
-	RestoredTerm uint64
-	// Seen is the original's last index when this copy first listed the snapshots.
-	Seen uint64
-
-	// Unrecorded has the snapshots with this installation's ID that the cluster did not upload. Receipts are optional.
-	Unrecorded []Snapshot
-	// LastTerm and LastIndex are those of the schedule's last upload.
-	LastTerm, LastIndex uint64
-	// Uploaded means that the schedule has stored a snapshot since this node became active.
-	Uploaded bool
-}
-
-// Fork says which side of a cloned or reverted volume a cluster is on. Every side starts a new installation.
-type Fork int
-
-const (
-	NoFork Fork = iota
-	// ForkOriginal has run without a break since its last upload.
-	ForkOriginal
-	// ForkCopy has restarted since its last upload, and the other side has not.
-	ForkCopy
-	// ForkUnknown means that both sides have restarted, so either may be production.
-	ForkUnknown
-)
-
-// Verdict says which installations' snapshots a restore may choose.
+// Verdict compares a running cluster with the stored snapshots.
 type Verdict struct {
-	// Contenders has the newest snapshot of each installation that is not obsolete, newest first. A restore needs exactly one.
-	Contenders []Snapshot
-
-	// Rival is another installation's contender, or nil. While there is one, a restore does not choose this cluster by itself.
-	Rival *Snapshot
-	// Behind means that this cluster may be a copy, and that Rival continues past the point at which it was copied.
+	// Rivals are the snapshots that a restore could choose, and that may have changes which the cluster lacks.
+	Rivals []Snapshot
+	// Behind means that one of them has all changes of the cluster. Otherwise the owner must choose.
 	Behind bool
-	// RunningOriginal proves that this cluster is a copy beside its original, so it must pause. It is otherwise nil.
-	RunningOriginal *Snapshot
-	// Fork is set if there are unrecorded snapshots.
-	Fork Fork
-	// UnchangedClone means that the original has already declared this cluster's revision obsolete.
-	UnchangedClone bool
-	// ObsoleteUpTo is the highest index of this installation that another one supersedes.
-	ObsoleteUpTo uint64
-	// LastIndexes has the newest index of every other installation. A resume supersedes them.
-	LastIndexes map[string]uint64
+	// Supersedes has the newest index of each other installation whose changes the cluster has.
+	Supersedes map[string]uint64
 }
 
-// Judge decides which snapshots a restore may choose, and what the cluster self must do.
-func (l Lineage) Judge(self Self) Verdict {
-	v := Verdict{Contenders: l.contenders(), Fork: self.fork(), LastIndexes: map[string]uint64{}}
+// Judge compares the cluster that writes as w, and has the changes own.
+func (l Lineage) Judge(w Writer, own changes.Set) Verdict {
+	obsolete := l.obsoleteBeside(w.asSnapshot(own))
+	others := slices.DeleteFunc(slices.Clone(l), func(h head) bool { return obsolete[h.Key] })
 
-	own := self.nextSnapshot()
-	for _, s := range v.Contenders {
-		if s.Installation() != own.Installation() {
-			v.Rival = &s
-			isCopy := self.Writer.Copy && len(self.Writer.Cloned) == 0
-			v.Behind = isCopy && s.isAheadOf(own)
-			break
+	v := Verdict{Rivals: others.Contenders(), Supersedes: map[string]uint64{}}
+	v.Behind = slices.ContainsFunc(others, func(h head) bool { return h.Changes().Has(own.Last()) })
+
+	for _, h := range l {
+		if len(v.Supersedes) < maxSuperseded {
+			v.Supersedes[h.Installation()] = h.newestIndex
 		}
 	}
-
-	for _, other := range l {
-		if other.Installation() == own.Installation() {
-			continue
-		}
-
-		v.LastIndexes[other.Installation()] = other.Index
-		v.ObsoleteUpTo = max(v.ObsoleteUpTo, other.reach(own.Installation()))
-		v.UnchangedClone = v.UnchangedClone || other.hasUnchangedClone(own)
-		if self.runsBeside(other.Snapshot) {
-			v.RunningOriginal = &other.Snapshot
-		}
+	for _, h := range others {
+		delete(v.Supersedes, h.Installation())
 	}
+	delete(v.Supersedes, InstallationOf(w.ID))
 	return v
 }
 
-// contenders applies the rules in order. An installation that one rule removes has no say in the later ones.
-func (l Lineage) contenders() []Snapshot {
-	l = l.without(func(h, other head) bool {
-		isForgottenCopy := other.hasUnchangedClone(h.Snapshot) || other.displaces(h.Snapshot)
-		return h.outlasts(other) && !isForgottenCopy
-	})
-	l = l.without(func(h, other head) bool { return h.hasUnchangedClone(other.Snapshot) })
-	l = l.without(func(h, other head) bool { return h.displaces(other.Snapshot) })
-	l = l.without(func(h, other head) bool { return h.supersedes(other.Snapshot) || h.legacy.supersedes(other.Snapshot) })
-	l = l.without(head.winsTie)
+// All returns what a cluster must add to its own changes and to [Writer.Supersedes], to discard every snapshot in l.
+func (l Lineage) All() (all changes.Set, indexes map[string]uint64) {
+	indexes = map[string]uint64{}
+	for _, h := range slices.Backward(l) {
+		all = append(all, h.Changes()...)
+		indexes[h.Installation()] = h.newestIndex
+	}
+	return all, indexes
+}
 
-	var snapshots []Snapshot
+// Contenders returns the snapshots that are not obsolete. A restore needs exactly one.
+func (l Lineage) Contenders() []Snapshot {
+	// Of two with the same changes, the first stays. One that has seen the other has later logins, whatever the clocks say.
+	var unseen, seen Lineage
 	for _, h := range l {
-		snapshots = append(snapshots, h.Snapshot)
+		if slices.ContainsFunc(l, func(other head) bool { return other.names(h) }) {
+			seen = append(seen, h)
+		} else {
+			unseen = append(unseen, h)
+		}
 	}
-	return snapshots
+
+	var contenders []Snapshot
+	isObsolete := map[string]bool{}
+	for _, h := range slices.Concat(unseen, seen) {
+		if isObsolete[h.Key] {
+			continue
+		}
+
+		obsolete := l.obsoleteBeside(h.Snapshot)
+		maps.Copy(isObsolete, obsolete)
+		contenders = slices.DeleteFunc(contenders, func(s Snapshot) bool { return obsolete[s.Key] })
+		contenders = append(contenders, h.Snapshot)
+	}
+	return contenders
 }
 
-// without drops each installation that another one removes. If none would remain, the receipts form a cycle, and prove nothing.
-func (l Lineage) without(removes func(h, other head) bool) Lineage {
-	isRemoved := func(other head) bool {
-		return slices.ContainsFunc(l, func(h head) bool { return h.Installation() != other.Installation() && removes(h, other) })
+// obsoleteBeside returns the keys of the snapshots whose changes s has. A receipt may prove that only through another.
+func (l Lineage) obsoleteBeside(s Snapshot) map[string]bool {
+	obsolete := map[string]bool{}
+	for proofs := []Snapshot{s}; len(proofs) > 0; proofs = proofs[1:] {
+		for _, h := range l {
+			if !obsolete[h.Key] && proofs[0].hasChangesOf(h) {
+				obsolete[h.Key] = true
+				proofs = append(proofs, h.Snapshot)
+			}
+		}
 	}
-
-	kept := slices.DeleteFunc(slices.Clone(l), isRemoved)
-	if len(kept) == 0 {
-		return l
-	}
-	return kept
+	return obsolete
 }
 
-// winsTie breaks the tie between two snapshots of one revision. An unchanged copy loses, and otherwise the older snapshot.
-func (h head) winsTie(other head) bool {
-	a, b := h.receipt(), other.receipt()
-	if a.Revision == "" || a.Revision != b.Revision {
-		return false
+// hasChangesOf reports whether the receipts prove that s has all changes of h.
+func (s Snapshot) hasChangesOf(h head) bool {
+	if s.Receipt != nil && s.Receipt.Changes.Has(h.Changes().Last()) {
+		return true
 	}
-	if a.Unchanged != b.Unchanged {
-		return b.Unchanged
+	if h.Receipt == nil || len(h.Receipt.Changes) > 0 {
+		return s.names(h)
 	}
-	return compareNewestFirst(h, other) < 0
+
+	// An earlier release's receipt has only indexes. If each claims the other, a reverted volume has used an index twice.
+	if s.reach(h.Installation()) >= h.Index {
+		return s.Installation() == h.Installation() || h.reach(s.Installation()) < s.Index
+	}
+
+	origin := h.Receipt.Origin
+	isUnchangedCopy := h.Receipt.Unchanged && InstallationOf(h.Receipt.Revision) != h.Installation()
+	return isUnchangedCopy && origin != nil && origin.Index != 0 && s.reach(InstallationOf(origin.Writer)) >= origin.Index
 }
 
-// outlasts reports whether h kept uploading for abandonedAfter after other stopped, by both the writers' clocks and the bucket's.
-// A writer's clock can be wrong, and copying a bucket resets its timestamps. A directory has none, so there it is never true.
-func (h head) outlasts(other head) bool {
-	return h.Created.Sub(other.Created) >= abandonedAfter && h.lastStored.Sub(other.lastStored) >= abandonedAfter
-}
-
-// supersedes reports whether a restore or a resume in the history of s has made other obsolete.
-func (s Snapshot) supersedes(other Snapshot) bool {
+// names reports whether the writer of s has found h obsolete. A higher index proves nothing, because h's volume may be reverted.
+func (s Snapshot) names(h head) bool {
 	if s.Receipt == nil {
 		return false
 	}
-	if index, ok := s.Receipt.Supersedes[other.Installation()]; ok {
-		return index >= other.Index
-	}
 
-	// Earlier releases recorded only the time of a restore.
-	origin := s.Receipt.Origin
-	if origin == nil || origin.Index != 0 {
-		return false
-	}
-	return other.Created.Before(origin.Restored) && !other.storedAt.After(s.storedAt)
-}
-
-// displaces reports whether other is an unchanged copy of data that s continues. A restore then acts as if that copy had never started.
-//
-// It is not enough that s has more changes. other may be a new production cluster, and s a drill from the same snapshot.
-func (s Snapshot) displaces(other Snapshot) bool {
-	if !other.receipt().Unchanged {
-		return false
-	}
-
-	author := InstallationOf(other.Receipt.Revision)
-	hasItsData := other.reach(author) > 0 && s.reach(author) >= other.reach(author)
-	isMutual := s.receipt().Unchanged && other.isAheadOf(s)
-	return hasItsData && s.isAheadOf(other) && !isMutual
-}
-
-// hasUnchangedClone reports whether other still has the data with which it was cloned from s.
-func (s Snapshot) hasUnchangedClone(other Snapshot) bool {
-	revision := other.receipt().Revision
-	if revision == "" || !slices.Contains(s.receipt().Cloned, revision) {
-		return false
-	}
-
-	isDescendant := other.reach(s.Installation()) > 0
-	isSibling := s.reach(other.Installation()) == 0
-	isMutual := isSibling && slices.Contains(other.receipt().Cloned, revision) // each calls the other its clone
-	return !isDescendant && !isMutual
-}
-
-// isAheadOf reports whether s continues one of other's ancestors past the point at which other left it.
-func (s Snapshot) isAheadOf(other Snapshot) bool {
-	for ancestor, index := range other.receipt().Supersedes {
-		if s.reach(ancestor) > index {
-			return true
-		}
-	}
-	return false
+	index, ok := s.Receipt.Supersedes[h.Installation()]
+	return ok && index == h.newestIndex
 }
 
 // reach returns the index up to which s continues or supersedes an installation, or 0.
@@ -201,51 +128,29 @@ func (s Snapshot) reach(installation string) uint64 {
 	if s.Installation() == installation {
 		return s.Index
 	}
-	return s.receipt().Supersedes[installation]
-}
-
-// receipt returns an empty receipt if s has none.
-func (s Snapshot) receipt() Receipt {
 	if s.Receipt == nil {
-		return Receipt{}
+		return 0
 	}
-	return *s.Receipt
+	return s.Receipt.Supersedes[installation]
 }
 
-// nextSnapshot describes what the cluster would upload now.
-func (s Self) nextSnapshot() Snapshot {
-	receipt := &Receipt{Supersedes: s.Writer.Supersedes, Cloned: s.Writer.Cloned, Revision: s.Revision}
-	return Snapshot{WriterID: s.Writer.ID, Receipt: receipt}
+// Changes returns the newest changes of s. If its receipt has none, one change stands for the whole snapshot.
+func (s Snapshot) Changes() changes.Set {
+	if s.Receipt == nil || len(s.Receipt.Changes) == 0 {
+		return changes.Set{changes.Untracked(s.Created, s.Index)}
+	}
+	return s.Receipt.Changes
 }
 
-// runsBeside reports whether other is a new snapshot of the cluster that s was restored from, and that cluster never stopped.
-// One that has since lost power or quorum is in a later Raft term.
-func (s Self) runsBeside(other Snapshot) bool {
-	if s.Writer.Origin == nil || !s.Writer.Copy || s.RestoredTerm == 0 {
-		return false
+// LastChange returns the time of the last change in s, or zero if that is unknown.
+func (s Snapshot) LastChange() time.Time {
+	if s.Receipt == nil {
+		return time.Time{}
 	}
-
-	isOriginal := other.Installation() == InstallationOf(s.Writer.Origin.Writer) && !other.receipt().Copy
-	return isOriginal && other.Index > s.Seen && other.receipt().Term == s.RestoredTerm
+	return s.Receipt.Changes.Last().Time
 }
 
-// fork relies on the one difference between a volume and its copy: the copy has restarted, so it is in a later Raft term.
-func (s Self) fork() Fork {
-	if len(s.Unrecorded) == 0 {
-		return NoFork
-	}
-
-	otherKeptItsTerm := slices.ContainsFunc(s.Unrecorded, func(other Snapshot) bool {
-		r := other.receipt()
-		isOfThatTerm := r.Term != 0 && r.Term <= s.LastTerm
-		continuedThatTerm := s.Writer.Owns(other) && r.Terms[s.LastTerm] > s.LastIndex
-		return isOfThatTerm || continuedThatTerm
-	})
-	switch {
-	case s.Uploaded && !otherKeptItsTerm:
-		return ForkOriginal
-	case !s.Uploaded && otherKeptItsTerm:
-		return ForkCopy
-	}
-	return ForkUnknown
+// asSnapshot describes what the cluster would upload now.
+func (w Writer) asSnapshot(own changes.Set) Snapshot {
+	return Snapshot{WriterID: w.ID, Index: ^uint64(0), Receipt: &Receipt{Supersedes: w.Supersedes, Changes: own}}
 }

@@ -74,7 +74,7 @@ func (f fixture) remove(s offsite.Snapshot) offsite.Snapshot {
 func TestDeletedCopyIsIgnored(t *testing.T) {
 	f := newVersionedFixture(t)
 	first := f.add(original(), 1, 1)
-	f.wantSkipped(first, f.remove(f.add(restored("copy", first, 2), 2, 2)))
+	f.wantSkipped(first, f.remove(f.add(restored("copy", first), 2, 2)))
 	f.wantSkipped(f.add(original(), 3, 3), offsite.Snapshot{})
 }
 
@@ -89,7 +89,7 @@ func TestVersionsThatCannotBeRead(t *testing.T) {
 	f.wantSkipped(first, second)
 	deny(f.remove(first))
 	f.wantRefused(offsite.Query{}, offsite.ErrNoMatch, "s3:GetObjectVersion")
-	deny(f.remove(f.add(restored("copy", first, 3), 3, 3)))
+	deny(f.remove(f.add(restored("copy", first), 3, 3)))
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
 }
 

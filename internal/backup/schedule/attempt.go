@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -28,10 +29,13 @@ type attempt struct {
 	catalog *offsite.Catalog
 	listing offsite.Listing // providers charge for listings, so an attempt lists once and updates the result
 
-	installation installation
-	uploads      ledger
-	self         offsite.Self
-	lineage      offsite.Lineage
+	branch  *changes.Branch
+	lineage *offsite.Lineage // the worker's
+
+	writer     offsite.Writer
+	uploads    ledger
+	unrecorded []offsite.Snapshot // see [unrecorded]
+	changes    changes.Set        // of the data; after spool, of the snapshot
 }
 
 // store takes a snapshot, uploads it and verifies it. size is valid even after an error.
@@ -62,14 +66,18 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 			"add space, and run 'vault operator doctor'", err)
 	}
 	if isFull(err) {
-		return size, fmt.Errorf("%w. %s", err, a.fullAdvice(ctx))
+		return size, fmt.Errorf("%w. %s", err, a.fullAdvice())
 	}
 	if err != nil {
 		return size, err
 	}
 
-	a.history.Revision = a.self.Revision
-	return size, a.checkRival(ctx)
+	a.history.Last = a.changes.Last()
+	a.recordVerdict()
+	if warning := a.history.Warning(a.name); warning != "" {
+		a.Logger.Warn(warning, "name", a.name)
+	}
+	return size, nil
 }
 
 // uploadMakingRoom uploads a snapshot. After a failure it deletes snapshots, the least valuable first, and tries again.
@@ -162,11 +170,6 @@ func transferLimit(size int64) time.Duration {
 
 // spool writes a snapshot to file. It returns the snapshot's upload, and its SHA-256.
 func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, sum string, _ error) {
-	revision, err := ensureRevision(ctx, a.Raw(), offsite.NewRevision(a.installation.ID))
-	if err != nil {
-		return offsite.Upload{}, "", err
-	}
-
 	hash := sha256.New()
 	if err := a.Source.Snapshot(ctx, io.MultiWriter(file, hash)); err != nil {
 		return offsite.Upload{}, "", err
@@ -180,27 +183,26 @@ func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, s
 		return offsite.Upload{}, "", err
 	}
 
-	a.self.Revision, err = loadRevision(ctx, a.Raw())
+	a.changes, err = changes.InSnapshot(io.NewSectionReader(file, 0, size))
 	if err != nil {
 		return offsite.Upload{}, "", err
 	}
-	if a.self.Revision != revision {
-		a.self.Revision = "" // the snapshot may or may not have the change
-	}
 
+	writer := a.writer
+	writer.Supersedes = a.judge().Supersedes
 	upload := offsite.Upload{
 		File:          file,
 		Size:          size,
-		Writer:        a.self.Writer,
+		Writer:        writer,
 		FilePrefix:    a.plan.FilePrefix,
 		Created:       meta.Created,
 		Index:         meta.Index,
 		Term:          meta.Term,
 		ClusterName:   meta.ClusterName,
 		ServerVersion: meta.ServerVersion,
-		Revision:      a.self.Revision,
-		Unchanged:     a.isUnchanged(),
-		Terms:         a.uploads.lastIndexes(),
+		Changes:       a.changes,
+		Branch:        a.branch.ID(),
+		PreviousIndex: a.uploads.last().Indexes[1],
 	}
 	return upload, hex.EncodeToString(hash.Sum(nil)), nil
 }
@@ -244,7 +246,7 @@ func (a *attempt) isListed(createdMillis int64) bool {
 const maxUndeleted = 1000
 
 func (a *attempt) describe() []Snapshot {
-	all := a.plan.describe(a.listing.Snapshots, a.self.Writer)
+	all := a.plan.describe(a.listing.Snapshots, a.writer)
 	for i, s := range all {
 		all[i].extra = slices.Contains(a.history.Extra, s.Created.UnixMilli())
 	}
@@ -264,12 +266,12 @@ func (a *attempt) expired(ctx context.Context, how pruning) []Snapshot {
 		}
 	}
 
-	expired := a.spareProtected(ctx, a.plan.expired(all, how), how)
+	expired := a.spareProtected(a.plan.expired(all, how), how)
 	if how != routine {
 		return expired
 	}
 
-	own := a.listing.Own(a.self.Writer)
+	own := a.listing.Own(a.writer)
 	for _, termEnd := range a.uploads.termEndsSince(time.Now().Add(-cloneGrace)) {
 		spared := slices.IndexFunc(own, func(s offsite.Snapshot) bool { return s.Index <= termEnd }) // own is newest first
 		if spared >= 0 {
@@ -308,6 +310,6 @@ func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 		a.history.Extra = slices.DeleteFunc(a.history.Extra, func(ms int64) bool { return ms == s.Created.UnixMilli() })
 	}
 
-	cleanErr := a.catalog.Clean(ctx, a.self.Writer, a.listing)
+	cleanErr := a.catalog.Clean(ctx, a.writer, a.listing)
 	return errors.Join(err, cleanErr)
 }

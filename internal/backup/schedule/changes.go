@@ -26,7 +26,7 @@ func isRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
 		switch key {
-		case "core/key-usage", "core/leader", anchorKey, writerKey, InstallationKey, RevisionKey:
+		case "core/key-usage", "core/leader", anchorKey, writerKey:
 			return true
 		}
 		return hasAnyPrefix(key,
@@ -48,7 +48,7 @@ type backlog struct {
 	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
 	inFlight atomic.Pointer[time.Time] // the first change covered by the attempts since the last good snapshot
 	// assumed is the worker's start time, until its first good snapshot. The previous active node may have run an earlier release,
-	// which does not delete RevisionKey.
+	// which marks no change.
 	assumed atomic.Pointer[time.Time]
 }
 

@@ -71,7 +71,7 @@ func (s *Scheduler) HasPending(name string) bool {
 }
 
 // hasPending ignores assumed changes unless the plan has on_change. Other plans may retain only a few snapshots,
-// and each restart of an idle server would replace one with a duplicate. They rely on RevisionKey.
+// and each restart of an idle server would replace one with a duplicate. They rely on the marks.
 func (w *worker) hasPending() bool {
 	if w.plan.OnChange > 0 {
 		return !w.backlog.oldest().IsZero()

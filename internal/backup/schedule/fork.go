@@ -5,12 +5,90 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// errForked means that a restore would not choose the attempt's snapshot, so the attempt must start again.
+// errForked means that another plan has replaced the writer, so the attempt must start again.
 var errForked = errors.New("the cluster's volumes were reverted or cloned, so the snapshot must be taken again")
+
+// resolveWriter lists the snapshots, makes sure that no other cluster has this writer, and records the rivals.
+func (a *attempt) resolveWriter(ctx context.Context) error {
+	// A resume applies only to a listing that follows it.
+	w, err := loadWriter(ctx, storage.Begin(a.Store))
+	if err != nil {
+		return err
+	}
+
+	if err := a.list(ctx); err != nil {
+		return err
+	}
+	if a.sharesWriter() {
+		if err := a.fork(ctx); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(w.Resumed, a.name) {
+		if err := a.discardRivals(ctx); err != nil {
+			return err
+		}
+	}
+
+	if a.history.Writer != a.writer.ID {
+		a.history.Writer = a.writer.ID
+		a.history.Extra = nil
+	}
+	a.recordVerdict()
+	return nil
+}
+
+func (a *attempt) list(ctx context.Context) (err error) {
+	a.listing, err = a.catalog.List(ctx)
+	if err != nil {
+		return err
+	}
+	return a.compare(ctx)
+}
+
+// compare reads the cluster's records, and the receipts of the listed snapshots that are not its own.
+func (a *attempt) compare(ctx context.Context) error {
+	clusterID, err := a.ClusterID(ctx)
+	if err != nil {
+		return err
+	}
+	w, err := ensureWriter(ctx, a.Store)
+	if err != nil {
+		return err
+	}
+	a.writer = w.forPlan(clusterID, a.name)
+	a.uploads = w.ledger(a.name)
+
+	a.unrecorded, err = unrecorded(ctx, a.Store, a.listing.Uploads()...)
+	if err != nil {
+		return err
+	}
+	a.changes, err = changes.Load(ctx, a.Raw())
+	if err != nil {
+		return err
+	}
+
+	a.history.Unchecked = ""
+	*a.lineage, err = a.catalog.Lineage(ctx, a.listing, a.self(), *a.lineage)
+	if err != nil { // an unreadable receipt must not stop backups
+		a.history.Unchecked = err.Error()
+	}
+	return nil
+}
+
+// self returns the writer for comparisons. It has no ID if another cluster has uploaded with that.
+func (a *attempt) self() offsite.Writer {
+	w := a.writer
+	if len(a.unrecorded) > 0 {
+		w.ID = ""
+	}
+	return w
+}
 
 // unrecorded returns the snapshots that carry this installation's ID, although it has no record of them. They prove that
 // the Raft log has forked: the volumes were reverted or cloned. An upload is recorded first, so a failover leaves none.
@@ -31,83 +109,27 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 	return found, err
 }
 
-// fork starts a new installation, so that retention spares all snapshots of the old one.
-// It supersedes only those from before the unrecorded snapshots.
-func (a *attempt) fork(ctx context.Context, side offsite.Fork) error {
-	w, _, err := ensureWriter(ctx, a.Store, a.Raw())
-	if err != nil {
-		return err
-	}
-	lastRestore, err := a.Store.Version(ctx, anchorKey)
-	if err != nil {
-		return err
-	}
-	revision, err := loadRevision(ctx, a.Raw())
-	if err != nil {
-		return err
-	}
+// sharesWriter reports whether another cluster has used this one's writer.
+func (a *attempt) sharesWriter() bool { return len(a.unrecorded) > 0 || a.lineage.HasForkOf(a.writer) }
 
-	// shared is the last index that both sides of the fork have.
-	shared := lastRestore
-	for _, index := range w.Uploads {
-		shared = max(shared, index)
-	}
-	for _, s := range a.self.Unrecorded {
-		shared = min(shared, s.Index-1)
-	}
-
-	next := installation{ID: offsite.NewID(), Index: shared, Copy: true}
-	switch side {
-	case offsite.ForkOriginal:
-		next.Copy = a.installation.Copy
-		next.Cloned = w.lastRevisions()
-	case offsite.ForkCopy:
-		// Only an upload from before the restart proves that the other side has this revision too.
-		next.Provisional = revision != "" && w.uploadedRevision(revision, a.self.LastTerm)
-		next.Taken = a.uploads.last().created()
-	case offsite.ForkUnknown:
-		next.Taken = a.uploads.last().created()
-	}
-
+// fork takes a new writer. The other side does so too, so retention spares all snapshots of the old one.
+func (a *attempt) fork(ctx context.Context) error {
 	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted",
 		"name", a.name)
-	_, err = updateInstallation(ctx, a.Raw(), func(i *installation) {
-		if i.ID == a.installation.ID { // otherwise another plan has already replaced it
-			*i = next
+
+	if a.lineage.UsesBranch(a.unrecorded, a.branch.ID()) {
+		if err := a.branch.Leave(ctx, a.Raw(), a.history.Last); err != nil {
+			return err
+		}
+	}
+
+	_, err := updateWriter(ctx, a.Store, func(w *writer) {
+		if w.ID == a.writer.ID { // otherwise another plan has already replaced it
+			*w = writer{ID: offsite.NewWriterID(), ForkedFrom: w.ID, Supersedes: w.Supersedes, Resumed: w.Resumed}
 		}
 	})
 	if err != nil {
 		return err
 	}
-	return a.loadSelf(ctx)
-}
-
-// maxCloned keeps a receipt below its size limit.
-const maxCloned = 100
-
-// lastRevisions returns the revisions of each plan's last two uploads. A clone that uploads as w has seen all uploads,
-// except one that ran at the same time as its own.
-func (w writer) lastRevisions() []string {
-	var revisions []string
-	for _, uploads := range w.Ledgers {
-		for _, p := range uploads[max(0, len(uploads)-2):] {
-			if p.Revision != "" {
-				revisions = append(revisions, p.Revision)
-			}
-		}
-	}
-
-	slices.Sort(revisions)
-	revisions = slices.Compact(revisions)
-	return revisions[:min(len(revisions), maxCloned)]
-}
-
-// uploadedRevision reports whether any plan uploaded the revision in the Raft term, or earlier.
-func (w writer) uploadedRevision(revision string, term uint64) bool {
-	for _, uploads := range w.Ledgers {
-		if slices.ContainsFunc(uploads, func(p span) bool { return p.Revision == revision && p.Term <= term }) {
-			return true
-		}
-	}
-	return false
+	return a.compare(ctx)
 }

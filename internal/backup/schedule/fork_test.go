@@ -3,75 +3,30 @@ package schedule
 import (
 	"context"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/race"
 )
-
-// cloneStore copies a store as a volume snapshot does: every key keeps its version.
-func cloneStore(t *testing.T, store storage.Store) *storage.Mem {
-	t.Helper()
-	writes := map[uint64][]storage.Write{}
-	var last uint64
-	for key := range store.Keys(t.Context(), "", "") {
-		entry, err := store.Get(t.Context(), key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		writes[entry.Version] = append(writes[entry.Version], storage.Write{Key: key, Value: entry.Value})
-		last = max(last, entry.Version)
-	}
-
-	clone := storage.NewMem()
-	for version := range last {
-		batch := storage.Batch{Writes: append(writes[version+1], storage.Write{Key: "padding", Delete: true})}
-		if err := clone.Apply(t.Context(), batch); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return clone
-}
-
-// clone returns the machine that starts from a copy of c's volume.
-func (m *model) clone(c *machine) *machine {
-	clone := *c
-	clone.store = cloneStore(m.t, c.store)
-	clone.term++
-	return &clone
-}
-
-func (m *model) resume() {
-	_, err := updateWriter(m.t.Context(), m.production.store, func(w *writer) { w.Resumed = []string{"local"} })
-	m.must(err)
-	m.backUpTimes(m.production, 1)
-}
 
 // backUpElsewhere stands for a plan that moves for a while, or for the directory of another active node.
 func (m *model) backUpElsewhere(c *machine, times int) {
 	dir := m.plan.PathPrefix
 	m.plan.PathPrefix = m.t.TempDir()
-	m.backUpTimes(c, times)
+	m.writeAndBackUp(c, times)
 	m.plan.PathPrefix = dir
-}
-
-func (m *model) newAttempt(c *machine) *attempt {
-	return &attempt{name: "local", plan: m.plan, Config: Config{Host: testHost(c.store), Store: c.store, Source: c, Logger: hclog.NewNullLogger()}}
 }
 
 // revert stores a snapshot, and reverts production to before it. It returns the snapshot's file.
 func (m *model) revert() string {
 	volume := m.clone(m.production)
-	m.production.term++ // the volume will use this term again
-	m.backUpTimes(m.production, 2)
+	m.writeAndBackUp(m.production, 2)
 	m.production = volume
 	return filepath.Join(m.plan.PathPrefix, m.list()[0].Key)
 }
@@ -89,11 +44,11 @@ func TestRevertKeepsAbandonedSnapshots(t *testing.T) {
 			abandoned := m.revert()
 			m.backUpElsewhere(m.production, elsewhere)
 
-			m.backUpTimes(m.production, 2)
+			m.writeAndBackUp(m.production, 2)
 			m.wantFile(abandoned)
 			m.wantFork()
 
-			m.resume()
+			m.resume(m.production)
 			m.wantFile(abandoned)
 			m.wantSettled()
 		})
@@ -105,46 +60,27 @@ func TestRevertKeepsAnAbandonedSnapshotWithoutAReceipt(t *testing.T) {
 	abandoned := m.revert()
 	m.must(os.Remove(receiptFile(abandoned)))
 
-	m.backUpTimes(m.production, 5)
+	m.writeAndBackUp(m.production, 5)
 	m.wantFile(abandoned)
 	m.wantSettled()
-}
-
-func TestRevertToIndexesThatARestoreSuperseded(t *testing.T) {
-	for name, entries := range map[string]int{"the same index": 1, "a lower index": 20} {
-		t.Run(name, func(t *testing.T) {
-			m := newModel(t)
-			volume := m.clone(m.production)
-			for range entries {
-				m.saveByHand(m.production)
-			}
-			m.backUp(m.restore(m.newMachine(), m.production.last, RecordRestore))
-
-			m.production = volume
-			m.backUpTimes(m.production, 1)
-			m.wantFork()
-
-			m.resume()
-			m.wantSettled()
-		})
-	}
 }
 
 // Neither sees the other's upload before it records its own.
 func TestCloneThatUploadsAtTheSameTime(t *testing.T) {
 	m := newModel(t)
 	clone := m.clone(m.production)
+	m.write(clone)
+	m.write(m.production)
 	var cloned string
-	m.step += 2
-	_, err := m.newAttempt(m.production).store(t.Context(), &m.production.h, func(string) error {
-		m.step--
+	m.backUpWhile(m.production, func() {
 		m.backUp(clone)
 		cloned = filepath.Join(m.plan.PathPrefix, m.list()[0].Key)
-		return nil
 	})
-	m.must(err)
+	if s, err := m.choose(); !errors.Is(err, offsite.ErrCopies) {
+		t.Errorf("before either has noticed, a restore chooses %s, %v", s.Key, err)
+	}
 
-	m.backUpTimes(m.production, 2)
+	m.writeAndBackUp(m.production, 2)
 	m.wantFile(cloned)
 	m.wantFork()
 }
@@ -154,10 +90,9 @@ func TestCloneSparesTheOriginalsSnapshotAfterAFailedUpload(t *testing.T) {
 	original := filepath.Join(m.plan.PathPrefix, m.list()[0].Key)
 	clone := m.clone(m.production)
 	clone.skew = time.Since(monday) // so that its election is recent
-	m.backUpTimes(clone, 1)
+	m.writeAndBackUp(clone, 1)
 	m.wantFile(original)
 
-	m.step++
 	a := m.newAttempt(clone)
 	a.Source = corruptSource{clone}
 	if _, err := a.store(t.Context(), &clone.h, func(string) error { return nil }); err == nil {
@@ -182,7 +117,6 @@ func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
 	m.plan.Retain = 1000
 
 	for i := range 100 {
-		m.step++
 		c.term++
 		c.skew = time.Duration(i%3-1) * time.Hour
 		_, err := m.newAttempt(c).store(t.Context(), &history{}, func(string) error { return nil }) // the status is never stored
@@ -197,7 +131,7 @@ func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
 
 	m.plan.Retain = 1
 	c.skew = time.Hour // leftovers stay until the clock has passed them
-	m.backUpTimes(c, 3)
+	m.writeAndBackUp(c, 3)
 	m.wantSettled()
 	if names := namesIn(t, m.plan.PathPrefix); len(names) != 1 || c.h.Writer != writerID {
 		t.Errorf("writer %s left %q", writerID, names)
@@ -216,38 +150,80 @@ func dropLedgers(ctx context.Context, store storage.Store) error {
 	})
 }
 
-// After a revert, a restore gets production's newest snapshot. Otherwise it must refuse, and production must warn.
-func TestRandomReverts(t *testing.T) {
-	race.SkipSlow(t)
-	t.Parallel()
-	for seed := range uint64(10) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+// A restore of a snapshot that was saved by hand names no stored one.
+func TestRevertBelowARestoredSnapshot(t *testing.T) {
+	m := newModel(t)
+	volume := m.clone(m.production)
+	m.write(m.production)
+	for range 20 {
+		m.logIn(m.production)
+	}
+	m.backUp(m.restore(m.saveByHand(m.production)))
+
+	m.production = volume
+	m.writeAndBackUp(volume, 1)
+	m.wantFork()
+}
+
+func TestRevertAfterTheAbandonedSnapshotsWereDeleted(t *testing.T) {
+	m := newModel(t)
+	volume := m.clone(m.production)
+	m.writeAndBackUp(m.production, 5)
+	abandoned := m.list()
+	m.backUp(m.restore(m.production.last))
+	for _, s := range abandoned {
+		m.must(offsite.OpenDirectory(m.plan.PathPrefix).Delete(t.Context(), s))
+	}
+
+	m.production = volume
+	m.writeAndBackUp(volume, 1)
+	m.wantFork()
+}
+
+// The process keeps its branch, and uses that branch's indexes again.
+func TestRevertWithMemory(t *testing.T) {
+	for name, writes := range map[string]int{"at a lower index": 1, "at a higher index": 50} {
+		t.Run(name, func(t *testing.T) {
 			m := newModel(t)
-			m.random = rand.New(rand.NewPCG(seed, 0))
-			var volumes []*machine
+			reverted := m.cloneWithMemory(m.production)
+			m.writeAndBackUp(m.production, 3)
 
-			for range 15 {
-				volumes = append(volumes, m.clone(m.production))
-				switch m.random.IntN(6) {
-				case 0, 1:
-					m.production = m.clone(volumes[m.random.IntN(len(volumes))])
-					m.backUpElsewhere(m.production, m.random.IntN(3))
-				case 2:
-					m.restore(m.production, m.anySnapshot(), RecordRollback)
-				case 3:
-					m.production = m.restore(m.newMachine(), m.backedUp, RecordRestore)
-				case 4:
-					m.resume()
-					m.wantSettled()
-				}
-
-				m.backUpTimes(m.production, 1)
-				if m.production.h.Rival == "" {
-					m.wantSettled()
-				} else {
-					m.wantFork()
-				}
+			m.production = reverted
+			for range writes {
+				m.write(reverted)
 			}
+			m.backUp(reverted)
+			m.wantFork()
 		})
+	}
+
+	t.Run("without a change", func(t *testing.T) {
+		m := newModel(t)
+		reverted := m.cloneWithMemory(m.production)
+		m.writeAndBackUp(m.production, 3)
+
+		m.production = reverted
+		m.backUp(reverted)
+		if _, err := m.choose(); err != nil || !reverted.h.Behind {
+			t.Errorf("a restore gets %v, and the cluster has %+v", err, reverted.h)
+		}
+
+		m.writeAndBackUp(reverted, 1)
+		m.wantFork()
+	})
+}
+
+func TestCloneStopsPruningOnceTheOriginalHasNoticed(t *testing.T) {
+	m := newModel(t)
+	m.plan.Retain = 3
+	m.writeAndBackUp(m.production, 3)
+	clone := m.clone(m.production)
+	m.backUp(clone)
+	m.backUp(m.production)
+	shared := m.list()
+
+	m.writeAndBackUp(clone, 5)
+	for _, s := range shared {
+		m.wantFile(filepath.Join(m.plan.PathPrefix, s.Key))
 	}
 }

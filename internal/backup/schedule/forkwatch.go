@@ -2,8 +2,7 @@ package schedule
 
 import (
 	"context"
-	"path"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
@@ -13,59 +12,70 @@ import (
 // forkCheckEvery is how often an idle plan lists its snapshots. Providers charge for listings.
 const forkCheckEvery = time.Hour
 
-// watchForFork makes a snapshot due if the volumes were reverted, or another copy of the cluster has uploaded.
-// Until that snapshot is stored, a restore may choose the other history without asking.
+// watchForFork updates the rivals of an idle plan. It makes a snapshot due if the stored ones no longer speak for this cluster.
 func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	if st.Bucket.Writer == "" || st.ConsecutiveErrors > 0 {
 		return nil // the next attempt checks
 	}
 
-	var i installation
-	if _, err := storage.GetJSON(ctx, storage.Begin(w.Raw()), InstallationKey, &i); err != nil {
-		return err
-	}
-	if i.ID != "" && i.ID != offsite.InstallationOf(st.Bucket.Writer) { // another plan has noticed a fork
-		return w.markDue(ctx)
-	}
-
-	verdict, polled := w.pollVerdict(ctx)
-	if !polled {
-		return nil
-	}
-	hasNewRival := verdict.Rival != nil && !verdict.Rival.Covers(st.Bucket.Rival)
-	if verdict.Fork != offsite.NoFork || hasNewRival {
-		return w.markDue(ctx)
-	}
-
-	// A known rival may have replaced its snapshot, or be gone.
-	current := st.Bucket
-	current.setRival(verdict, i)
-	if current.Rival == st.Bucket.Rival && st.Bucket.Unchecked == "" {
+	suspected := w.forkSuspected.Swap(false)
+	if !suspected && time.Now().Before(w.nextForkCheck) {
 		return nil
 	}
 
+	h := st.Bucket
+	isDue, err := w.checkStored(ctx, &h, st.LastURL)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil {
+		w.Logger.Warn("cannot list the stored snapshots; trying again later", "name", w.name, "error", err)
+		w.nextForkCheck = time.Now().Add(longestRetry)
+		return nil
+	}
+	w.nextForkCheck = time.Now().Add(forkCheckEvery)
+
+	isSame := slices.Equal(h.Rivals, st.Bucket.Rivals) && h.Behind == st.Bucket.Behind && h.Unchecked == st.Bucket.Unchecked
+	if isSame && !isDue {
+		return nil
+	}
+	if isDue {
+		w.backlog.add()
+	}
 	return w.update(ctx, func(st *Status) {
-		// Replace LastError only if it is the old warning. It may show a failed deletion instead.
-		var showsWarning bool
-		if st.Bucket.Rival == "" {
-			showsWarning = st.LastError == st.Bucket.warning(w.name)
-		} else {
-			showsWarning = strings.Contains(st.LastError, path.Base(st.Bucket.Rival))
-		}
-
-		st.Bucket.setRival(verdict, i)
-		if showsWarning {
-			st.LastError = st.Bucket.warning(w.name)
-		}
+		st.Bucket = h
+		st.Due = st.Due || isDue
 	})
 }
 
-func (w *worker) markDue(ctx context.Context) error {
-	w.backlog.add()
-	return w.update(ctx, func(st *Status) { st.Due = true })
+// checkStored records the rivals in h, and reports whether a snapshot is due.
+func (w *worker) checkStored(ctx context.Context, h *history, lastURL string) (isDue bool, err error) {
+	a := w.newAttempt()
+	a.history = h
+	a.catalog, err = w.plan.openObserved(w.peers.add)
+	if err != nil {
+		return false, err
+	}
+	defer a.catalog.Close()
+
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	if err := a.list(ctx); err != nil {
+		return false, err
+	}
+	a.recordVerdict()
+
+	// The last snapshot of a local plan may be on another node.
+	isGone := w.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
+	// A restore must know that this cluster has changes too.
+	hidesChange := len(h.Rivals) > 0 && !h.hasStored(a.changes)
+	// A very old copy has returned, and the last receipt does not reach back to it.
+	byReceipt := a.lineage.Judge(a.self(), a.changes.Newest(offsite.MaxReceiptChanges))
+	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)
+	return a.sharesWriter() || isGone || hidesChange || lacksProof, nil
 }
 
-// RecheckRivals updates each status that names a rival, so that a report offers a snapshot that still exists.
+// RecheckRivals updates each status that names a rival, or whose rehearsal has failed, so that a report offers current snapshots.
 // It does not wait long for a plan that is busy.
 func (s *Scheduler) RecheckRivals(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, rehearsalWait)
@@ -80,7 +90,8 @@ func (s *Scheduler) RecheckRivals(ctx context.Context) {
 
 	for name, w := range *s.workers.Load() {
 		st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), name)
-		if err != nil || st.Bucket.Rival == "" {
+		mayHaveRival := len(st.Bucket.Rivals) > 0 || w.forkSuspected.Load()
+		if err != nil || !mayHaveRival {
 			continue
 		}
 
@@ -92,45 +103,4 @@ func (s *Scheduler) RecheckRivals(ctx context.Context) {
 			}
 		}
 	}
-}
-
-// pollVerdict returns false if no listing is due, or if it fails.
-func (w *worker) pollVerdict(ctx context.Context) (offsite.Verdict, bool) {
-	suspected := w.forkSuspected.Swap(false)
-	if !suspected && time.Now().Before(w.nextForkCheck) {
-		return offsite.Verdict{}, false
-	}
-
-	verdict, err := w.currentVerdict(ctx)
-	if ctx.Err() != nil {
-		return offsite.Verdict{}, false
-	}
-	if err != nil {
-		w.Logger.Warn("cannot list the stored snapshots; trying again later", "name", w.name, "error", err)
-		w.nextForkCheck = time.Now().Add(longestRetry)
-		return offsite.Verdict{}, false
-	}
-
-	w.nextForkCheck = time.Now().Add(forkCheckEvery)
-	return verdict, true
-}
-
-func (w *worker) currentVerdict(ctx context.Context) (offsite.Verdict, error) {
-	catalog, err := w.plan.openObserved(w.peers.add)
-	if err != nil {
-		return offsite.Verdict{}, err
-	}
-	defer catalog.Close()
-
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-
-	a := w.newAttempt()
-	a.catalog = catalog
-	if err := a.listAndLoadSelf(ctx); err != nil {
-		return offsite.Verdict{}, err
-	}
-
-	err = a.readLineage(ctx)
-	return a.judge(), err
 }

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"errors"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -44,22 +45,19 @@ func TestIdlePlanNoticesAFork(t *testing.T) {
 	for name, trigger := range triggers {
 		t.Run(name, func(t *testing.T) {
 			planned(t, daily, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
-				save(t, store, "other", Plan{Interval: day, Retain: 1, PathPrefix: dir + "-other", FilePrefix: "p"})
 				time.Sleep(time.Minute)
 				cloned := runClone(t, store)
+				changeData(t, store)
 
 				trigger(t, c, store)
 				time.Sleep(5 * time.Second)
 
 				st := status()
-				if st.Bucket.Rival != cloned || !strings.Contains(st.LastError, "resume/local") {
+				if !strings.Contains(st.LastError, path.Base(cloned)) || !strings.Contains(st.LastError, "resume/local") {
 					t.Errorf("no warning: %+v", st)
 				}
 				if s, err := offsite.OpenDirectory(dir).Select(t.Context(), offsite.Query{}); !errors.Is(err, offsite.ErrAmbiguous) {
 					t.Errorf("a restore chooses %s, %v", s.Key, err)
-				}
-				if other, _, err := c.scheduler.Report(t.Context(), "other"); err != nil || other.Bucket.Writer != st.Bucket.Writer {
-					t.Errorf("the other plan has no snapshot of the new installation: %+v, %v", other.Status, err)
 				}
 			})
 		})

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
@@ -16,12 +17,11 @@ func TestStored(t *testing.T) {
 		&Plan{Interval: time.Hour, Retain: 1, PathPrefix: "vault/", FilePrefix: "vault-snapshot", OnChange: 10 * time.Second, Thinning: DefaultThinning(),
 			S3: &S3{Bucket: "backups", Region: "auto", Endpoint: "https://s3.example.com", AccessKeyID: "ID", SecretAccessKey: "KEY"}},
 		&Status{Start: at, LastError: "paused", ConsecutiveErrors: 1, Since: at, Due: true, RetryAt: at, Changed: at, PaidUntil: at, LastSize: 4096,
-			Bucket: history{Writer: "607c1b40-1b0cb7b8", Seen: new(uint64(9)), Paused: true}},
-		&writer{ID: "607c1b40-1b0cb7b8", Parent: "3492dffd-d2ceb523", Index: 7, Restored: at, Uploads: map[string]uint64{"r2": 42}, Supersedes: map[string]uint64{"3492dffd": 7}},
-		&installation{ID: "607c1b40", Index: 7, Term: 3, Copy: true})
+			Bucket: history{Writer: "607c1b40-1b0cb7b8", Paused: true}},
+		&writer{ID: "607c1b40-1b0cb7b8", ForkedFrom: "3492dffd-d2ceb523", Uploads: map[string]uint64{"r2": 42}, Supersedes: map[string]uint64{"3492dffd": 7}},
+		&changes.Set{{Branch: "5d41402abc4b2a76", Index: 7, Time: at}})
 
 	storagetest.Vectors(t, "../../../docs/format/bucket.md",
 		&writer{ID: "9f86d081-884c7d65", Uploads: map[string]uint64{"offsite": 42},
-			Ledgers: map[string]ledger{"offsite": {{Term: 3, Indexes: [2]uint64{42, 42}, Times: [2]int64{at.UnixMilli(), at.UnixMilli()}}}}},
-		&installation{ID: "9f86d081", Index: 7, Ancestors: map[string]uint64{"2c26b46b": 7}})
+			Ledgers: map[string]ledger{"offsite": {{Term: 3, Indexes: [2]uint64{42, 42}, Times: [2]int64{at.UnixMilli(), at.UnixMilli()}}}}})
 }

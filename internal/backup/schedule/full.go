@@ -1,14 +1,13 @@
 package schedule
 
 import (
-	"context"
 	"fmt"
 )
 
 // fullAdvice says what to do about a full store. It never advises turning off on_change, which would delay every backup.
-func (a *attempt) fullAdvice(ctx context.Context) string {
+func (a *attempt) fullAdvice() string {
 	all := a.describe()
-	kept := protected(all, minRetention(ctx), toRetain)
+	kept := protected(all, a.MinRetention, toRetain)
 
 	var own int
 	var ownBytes, otherBytes int64

@@ -27,17 +27,7 @@ type span struct {
 	Indexes [2]uint64 `json:"indexes"`
 	Times   [2]int64  `json:"times"` // Unix milliseconds
 
-	// These describe the content of a single upload. A merged span has neither.
-	SHA256   string `json:"sha256,omitempty"`
-	Revision string `json:"revision,omitempty"`
-}
-
-// created returns the time of a single upload, and zero for any other span.
-func (p span) created() time.Time {
-	if p.SHA256 == "" {
-		return time.Time{}
-	}
-	return time.UnixMilli(p.Times[0]).UTC()
+	SHA256 string `json:"sha256,omitempty"` // of a single upload; a merged span has none
 }
 
 // ledgerUpTo returns a ledger that has every upload up to index.
@@ -51,17 +41,6 @@ func (l ledger) last() span {
 		return span{}
 	}
 	return l[len(l)-1]
-}
-
-// lastIndexes returns the index of the last upload in each Raft term.
-func (l ledger) lastIndexes() map[uint64]uint64 {
-	indexes := map[uint64]uint64{}
-	for _, p := range l {
-		if p.Term != 0 { // see ledgerUpTo
-			indexes[p.Term] = p.Indexes[1]
-		}
-	}
-	return indexes
 }
 
 // termEndsSince returns the last index of each Raft term whose successor first uploaded after since.
@@ -93,11 +72,10 @@ func (l ledger) has(s offsite.Snapshot) bool {
 func (l ledger) add(u offsite.Upload, sum string) ledger {
 	created := u.Created.UnixMilli()
 	l = append(l, span{
-		Term:     u.Term,
-		Indexes:  [2]uint64{u.Index, u.Index},
-		Times:    [2]int64{created, created},
-		SHA256:   sum,
-		Revision: u.Revision,
+		Term:    u.Term,
+		Indexes: [2]uint64{u.Index, u.Index},
+		Times:   [2]int64{created, created},
+		SHA256:  sum,
 	})
 
 	agedOut := len(l) - exactUploads - 1 // this upload has just left the exactUploads newest

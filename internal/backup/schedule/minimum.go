@@ -1,22 +1,9 @@
 package schedule
 
 import (
-	"context"
 	"slices"
 	"time"
 )
-
-type minRetentionKey struct{}
-
-// WithMinRetention returns a context for [Scheduler.Start]. Every plan then keeps a thinned history of at least that length.
-func WithMinRetention(ctx context.Context, minimum time.Duration) context.Context {
-	return context.WithValue(ctx, minRetentionKey{}, minimum)
-}
-
-func minRetention(ctx context.Context) time.Duration {
-	minimum, _ := ctx.Value(minRetentionKey{}).(time.Duration)
-	return minimum
-}
 
 // maxGap is the most that the time between two snapshots adds to the age of older ones. A longer gap may be a jump of the clock.
 const maxGap = 24 * time.Hour
@@ -71,7 +58,7 @@ func protectedPeriod(age time.Duration, how pruning) time.Duration {
 }
 
 // spareProtected returns expired without the snapshots that the minimum retention keeps.
-func (a *attempt) spareProtected(ctx context.Context, expired []Snapshot, how pruning) []Snapshot {
-	urls := protected(a.describe(), minRetention(ctx), how)
+func (a *attempt) spareProtected(expired []Snapshot, how pruning) []Snapshot {
+	urls := protected(a.describe(), a.MinRetention, how)
 	return slices.DeleteFunc(expired, func(s Snapshot) bool { return urls[s.URL] })
 }

@@ -1,18 +1,13 @@
 package schedule
 
 import (
-	"context"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/snapshot"
 	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
@@ -85,12 +80,8 @@ func TestWrongClockCostsTheMinimumADay(t *testing.T) {
 
 func (f *fakeCluster) restartWithMinimum(t *testing.T, store storage.Store) {
 	f.stop()
-
-	ctx, cancel := context.WithCancel(WithMinRetention(t.Context(), week))
-	var done sync.WaitGroup
-	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
-	f.scheduler.Start(ctx, &done)
-	f.stop = func() { cancel(); done.Wait() }
+	f.minRetention = week
+	f.start(t, store)
 }
 
 func TestNoPlanErasesTheMinimum(t *testing.T) {
@@ -152,7 +143,7 @@ func TestNoPlanErasesTheMinimum(t *testing.T) {
 }
 
 func TestFullStoreAdviceKeepsOnChange(t *testing.T) {
-	size := int64(len(archiveOf(snapshot.Meta{})))
+	const size = fakeSnapshotSize
 	small := func(p *Plan) { onChange(p); p.LocalMaxSpace = 2*size + size/2 }
 	planned(t, small, func(t *testing.T, _ string, c *fakeCluster, _ storage.Store, status func() Status) {
 		for range 4 {

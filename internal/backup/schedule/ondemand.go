@@ -152,5 +152,5 @@ func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
 	if !st.LastStart.Equal(start) {
 		return st, errPlanChanged
 	}
-	return st, nil
+	return st.withWarning(w.name), nil
 }

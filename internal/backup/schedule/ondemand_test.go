@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/snapshot"
 	"github.com/strongroom/strongroom/test/helpers/race"
 )
 
@@ -87,7 +86,7 @@ func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
 // A store with room for retain+1 snapshots is enough. With room for one more, extra snapshots displace only each other.
 func TestExtraSnapshotsMakeRoom(t *testing.T) {
 	race.SkipSlow(t)
-	size := int64(len(archiveOf(snapshot.Meta{})))
+	const size = fakeSnapshotSize
 	for _, tc := range []struct{ retain, room int }{{1, 2}, {1, 3}, {3, 4}, {3, 5}} {
 		change := func(p *Plan) { p.Retain, p.LocalMaxSpace = tc.retain, int64(tc.room)*size+size/2 }
 		planned(t, change, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
@@ -152,7 +151,7 @@ func TestExtraSnapshotsAfterFailover(t *testing.T) {
 }
 
 func TestAdviceForFullStoreWorksWithOnChange(t *testing.T) {
-	size := int64(len(archiveOf(snapshot.Meta{})))
+	const size = fakeSnapshotSize
 	planned(t, func(p *Plan) { onChange(p); p.LocalMaxSpace = 4*size + size/2 }, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, status func() Status) {
 		for range 5 {
 			c.scheduler.recordChange(0)

@@ -29,7 +29,7 @@ func (a *attempt) reach(ctx context.Context) Reach {
 		}
 	}
 
-	remaining := slices.DeleteFunc(a.describe(), func(s Snapshot) bool { return gone[s.URL] || s.ClusterID != a.self.Writer.ClusterID })
+	remaining := slices.DeleteFunc(a.describe(), func(s Snapshot) bool { return gone[s.URL] || s.ClusterID != a.writer.ClusterID })
 	inOrder, _ := splitByDate(remaining) // a wrong date must not lengthen the history
 	if len(inOrder) == 0 {
 		return Reach{}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/shirou/gopsutil/v4/disk"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -208,7 +209,7 @@ func (t *outcome) retryDue(st Status) bool {
 // stale reports whether the selection t must be repeated. A good upload is no reason, because it lists and verifies too.
 func (t *outcome) stale(st Status, maxAge time.Duration) bool {
 	uploadHealthChanged := (t.status.ConsecutiveErrors > 0) != (st.ConsecutiveErrors > 0)
-	rivalryChanged := (t.status.Bucket.Rival != "") != (st.Bucket.Rival != "")
+	rivalryChanged := len(t.status.Bucket.Rivals) != len(st.Bucket.Rivals)
 	writerChanged := t.status.Bucket.Writer != st.Bucket.Writer
 	uploadUnchecked := st.Bucket.Unchecked != "" && t.status.LastURL != st.LastURL && !t.failed()
 	if time.Since(t.At) >= maxAge || uploadHealthChanged || rivalryChanged || writerChanged || uploadUnchecked {
@@ -315,18 +316,39 @@ func (r *rehearser) dryRunRestore(ctx context.Context, t *outcome, download bool
 	return ctx.Err()
 }
 
-// requireRecorded fails if s only has the name of one of this cluster's snapshots.
-func (r *rehearser) requireRecorded(ctx context.Context, s offsite.Snapshot) error {
+// requireOwnData fails unless s has the data of the plan's last snapshot, or later data of this cluster.
+// It may be from an unchanged copy, which differs only in its logins.
+func (r *rehearser) requireOwnData(ctx context.Context, s offsite.Snapshot, st Status) error {
 	foreign, err := unrecorded(ctx, r.worker.Store, s)
 	if err != nil {
 		return err
 	}
-	if len(foreign) == 0 {
+	if s.Covers(st.LastURL) && len(foreign) == 0 {
 		return nil
 	}
 
-	return unrestorableError{fmt.Errorf("a restore would choose %s, but this cluster did not upload that content. "+
-		"It may be from a clone, or from before the volumes were reverted", s.URL)}
+	if len(foreign) > 0 {
+		r.worker.forkSuspected.Store(true)
+	}
+
+	own, err := changes.Load(ctx, r.worker.Raw())
+	if err != nil {
+		return err
+	}
+	isUnchangedCopy := s.URL != st.LastURL && s.Changes().Has(st.Bucket.Last) && own.Has(s.Changes().Last())
+	if isUnchangedCopy && s.Receipt.Branch != r.worker.branch.ID() {
+		return nil
+	}
+
+	if len(foreign) > 0 {
+		return unrestorableError{fmt.Errorf("a restore would choose %s, but this cluster did not upload that content. "+
+			"It may be from a clone, or from before the volumes were reverted", s.URL)}
+	}
+	return otherChoiceError(s)
+}
+
+func otherChoiceError(s offsite.Snapshot) error {
+	return unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
 }
 
 // choose returns the snapshot that a restore would use. The restore block goes first, because its cluster_id can resolve
@@ -338,14 +360,14 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 		}
 
 		switch {
-		case !strings.HasPrefix(s.URL, catalog.URL()) || !s.Covers(t.status.LastURL):
-			return s, unrestorableError{fmt.Errorf("a restore would choose %s instead of this cluster's newest snapshot", s.URL)}
+		case !strings.HasPrefix(s.URL, catalog.URL()):
+			return s, otherChoiceError(s)
 		case s.Receipt != nil && s.Size != s.Receipt.Size:
 			return s, unrestorableError{fmt.Errorf("%s no longer has the size that it had at upload", s.URL)}
 		case s.Deleted():
 			return s, unrestorableError{fmt.Errorf("%s was deleted, and only the bucket's versioning keeps it", s.URL)}
 		}
-		return s, r.requireRecorded(ctx, s)
+		return s, r.requireOwnData(ctx, s, t.status)
 	}
 
 	var query offsite.Query
@@ -361,9 +383,7 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 	}
 
 	s, err := requireNewest(catalog.Select(ctx, query))
-	_, isWrongSnapshot := errors.AsType[unrestorableError](err)
-	mayBeACopy := isWrongSnapshot || errors.Is(err, offsite.ErrCopies)
-	if mayBeACopy && t.status.Bucket.Rival == "" {
+	if (Rehearsal{Err: err}).Unrestorable() && len(t.status.Bucket.Rivals) == 0 {
 		r.worker.forkSuspected.Store(true)
 	}
 	return s, err

@@ -59,6 +59,7 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	}
 
 	r.Name = name
+	r.Status = r.withWarning(name)
 	r.Next = r.Plan.next(st, changed, now).UTC()
 	if delay := max(r.Plan.excessiveDelay(st, changed), recentDelay); delay > 0 {
 		longestWait := min(r.lastCost(), r.Plan.Interval) // see charge
@@ -116,8 +117,8 @@ func (r Report) Problem() string {
 		return fmt.Sprintf("The schedule %q is %s", r.Name, r.LastError)
 	case r.ConsecutiveErrors > 0:
 		return fmt.Sprintf("The last snapshot of the schedule %q failed: %s", r.Name, r.LastError)
-	case r.Bucket.Rival != "" || r.Bucket.Unchecked != "":
-		return fmt.Sprintf("The schedule %q has a warning: %s", r.Name, r.Bucket.warning(r.Name))
+	case len(r.Bucket.Rivals) > 0 || r.Bucket.Unchecked != "":
+		return fmt.Sprintf("The schedule %q has a warning: %s", r.Name, r.Bucket.Warning(r.Name))
 	case r.LastStart.IsZero():
 		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)
 	case r.Overdue():

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/race"
@@ -55,7 +56,11 @@ func monitored(t *testing.T, f func(*testing.T, *monitoredCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c.t = t
 		store := storage.NewMem()
+		c.store = store
 		save(t, store, "local", plan)
+		if err := changes.CatchUp(t.Context(), store); err != nil {
+			t.Fatal(err)
+		}
 
 		host := testHost(store)
 		host.Verify = func(context.Context, io.ReadSeeker) error { return nil }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -41,6 +42,8 @@ type Config struct {
 	Store  storage.Store // the unsealed barrier
 	Source snapshot.Source
 	Logger hclog.Logger
+	// MinRetention is the length of the thinned history that every plan keeps, whatever it says.
+	MinRetention time.Duration
 	// DoubtfulSince reports whether the clock may be wrong, and what it showed after its last jump, if that is known. It may be nil.
 	DoubtfulSince func(context.Context) (since time.Time, isDoubtful bool)
 	// Observe gets the duration of each attempt and its outcome. It may be nil.
@@ -50,6 +53,7 @@ type Config struct {
 // Scheduler takes the snapshots of all plans. It runs on the active node. Safe for concurrent use.
 type Scheduler struct {
 	config  Config
+	branch  *changes.Branch
 	workers atomic.Pointer[map[string]*worker] // by name; copy-on-write
 	changed atomic.Bool                        // whether any change was seen, for workers that start later
 	wake    chan struct{}                      // makes run read the plans now
@@ -59,7 +63,13 @@ type Scheduler struct {
 
 // New returns a Scheduler that does nothing until Start.
 func New(c Config) *Scheduler {
-	s := &Scheduler{config: c, wake: make(chan struct{}, 1), started: make(chan struct{}), stopped: make(chan struct{})}
+	s := &Scheduler{
+		config:  c,
+		branch:  changes.NewBranch(),
+		wake:    make(chan struct{}, 1),
+		started: make(chan struct{}),
+		stopped: make(chan struct{}),
+	}
 	s.workers.Store(&map[string]*worker{})
 	return s
 }
@@ -74,12 +84,17 @@ func (s *Scheduler) Start(ctx context.Context, running *sync.WaitGroup) {
 	})
 }
 
-// WatchChanges deletes the data's revision on each change that warrants a snapshot, but takes none. Start includes it.
+// WatchChanges marks each change that warrants a snapshot, but takes none. Start includes it.
 func (s *Scheduler) WatchChanges() (stop func()) {
 	if s.config.Watch == nil {
 		return func() {}
 	}
-	return s.config.Watch(&storage.Watcher{Wants: warrantsSnapshot, Applied: s.recordChange, Invalidates: RevisionKey})
+	return s.config.Watch(&storage.Watcher{
+		Wants:     warrantsSnapshot,
+		Applied:   s.recordChange,
+		Mark:      s.branch.Mark,
+		MarkMerge: func() storage.Write { return changes.NewBranch().Mark() },
+	})
 }
 
 // run gives each plan its own goroutine, so a bucket that hangs delays no other plan.
@@ -167,14 +182,15 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	if err := ensureAnchor(ctx, s.config.Store); err != nil {
 		return err
 	}
-	revision, err := loadRevision(ctx, s.config.Raw())
+	own, err := changes.Load(ctx, s.config.Raw())
 	if err != nil {
 		return err
 	}
-	isBackedUp := revision != "" && revision == st.Bucket.Revision
+	isBackedUp := st.Bucket.hasStored(own)
 
 	w := &worker{
 		Config:   s.config,
+		branch:   s.branch,
 		name:     name,
 		plan:     plan,
 		version:  version,
@@ -183,7 +199,6 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}
 	w.wake = make(chan struct{})
-	w.uploaded = old != nil && old.uploaded && old.plan.location() == plan.location()
 
 	now := time.Now()
 	w.backlog.assumed.Store(&now)

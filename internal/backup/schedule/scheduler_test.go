@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"io"
 	"os"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -32,9 +34,11 @@ type fakeCluster struct {
 	taken   int
 	takes   time.Duration // each snapshot, after it has read the state
 
-	elections uint64
-	scheduler *Scheduler
-	stop      func()
+	store        storage.Store
+	elections    uint64
+	minRetention time.Duration
+	scheduler    *Scheduler
+	stop         func()
 }
 
 func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
@@ -49,7 +53,7 @@ func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.archive = archiveOf(snapshot.Meta{Created: time.Now(), Index: uint64(f.taken), Term: 1 + f.elections})
+	f.archive = archiveWith(snapshot.Meta{Created: time.Now(), Index: uint64(f.taken), Term: 1 + f.elections}, f.store, "core/changes")
 	data := f.archive
 	if f.torn || f.failure != nil {
 		data = data[:len(data)-4]
@@ -83,9 +87,25 @@ func (f *fakeCluster) set(failure error, torn bool) {
 	f.failure, f.torn = failure, torn
 }
 
+// fakeSnapshotSize is about the size of a fakeCluster's snapshot.
+const fakeSnapshotSize = 530
+
 // archiveOf returns a snapshot of a state without keys.
-func archiveOf(meta snapshot.Meta) []byte {
-	state := append([]byte("SRSTATE\x01"), make([]byte, 17)...) // index 0, the end mark, no pairs
+func archiveOf(meta snapshot.Meta) []byte { return archiveWith(meta, storage.NewMem(), "") }
+
+// archiveWith returns a snapshot of the keys of store that have the prefix.
+func archiveWith(meta snapshot.Meta, store storage.Store, prefix string) []byte {
+	state := binary.BigEndian.AppendUint64([]byte("SRSTATE\x01"), meta.Index)
+	var pairs uint64
+	for key := range store.Keys(context.Background(), prefix, "") {
+		entry, _ := store.Get(context.Background(), key)
+		state = binary.AppendUvarint(append(state, 1), uint64(len(key)))
+		state = binary.AppendUvarint(append(state, key...), uint64(8+len(entry.Value)))
+		state = append(binary.BigEndian.AppendUint64(state, entry.Version), entry.Value...)
+		pairs++
+	}
+
+	state = binary.BigEndian.AppendUint64(append(state, 0), pairs)
 	sum := sha256.Sum256(state)
 	state = append(state, sum[:]...)
 	meta.Size, meta.ClusterID = int64(len(state)), "id"
@@ -104,7 +124,12 @@ func testHost(store storage.Store) Host {
 func (f *fakeCluster) start(t *testing.T, store storage.Store) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
-	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
+	f.store = store
+	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger(), MinRetention: f.minRetention})
+	if err := changes.CatchUp(ctx, store); err != nil {
+		t.Error(err)
+	}
+
 	f.scheduler.Start(ctx, &done)
 	f.stop = func() { cancel(); done.Wait() }
 }
@@ -230,7 +255,7 @@ func TestScheduleFailures(t *testing.T) {
 }
 
 func TestScheduleSpace(t *testing.T) {
-	size := int64(len(archiveOf(snapshot.Meta{})))
+	const size = fakeSnapshotSize
 	planned(t, func(p *Plan) { p.LocalMaxSpace = 2*size + size/2 }, func(t *testing.T, dir string, cluster *fakeCluster, store storage.Store, status func() Status) {
 		time.Sleep(3 * time.Hour)
 		if st := status(); st.ConsecutiveErrors == 0 || !strings.Contains(st.LastError, "local_max_space") {
@@ -307,7 +332,7 @@ func TestScheduleChanges(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		for k := range store.Keys(t.Context(), "core/", "") {
-			if k != anchorKey && k != writerKey && k != InstallationKey && k != RevisionKey {
+			if k != anchorKey && k != writerKey && !changes.IsRecord(k) {
 				t.Errorf("left %s", k)
 			}
 		}

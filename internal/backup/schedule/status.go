@@ -60,7 +60,6 @@ func MarkAllDue(ctx context.Context, store storage.Store) error {
 			return err
 		}
 
-		tx.Delete(RevisionKey)
 		for _, name := range names {
 			p, _, err := LoadPlan(ctx, tx, name)
 			if err != nil {

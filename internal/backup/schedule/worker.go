@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -16,6 +17,7 @@ import (
 // worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Resume write its status.
 type worker struct {
 	Config
+	branch    *changes.Branch
 	name      string
 	plan      Plan
 	version   uint64
@@ -28,7 +30,7 @@ type worker struct {
 	cancel    context.CancelFunc
 	done      chan struct{}
 
-	uploaded bool // see offsite.Self
+	lineage offsite.Lineage // from the last listing, so that no receipt is read twice
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
 	forkSuspected atomic.Bool // makes a listing due
@@ -120,7 +122,7 @@ func (w *worker) tick(ctx context.Context) error {
 }
 
 func (w *worker) newAttempt() *attempt {
-	return &attempt{Config: w.Config, name: w.name, plan: w.plan, peers: &w.peers, self: offsite.Self{Uploaded: w.uploaded}}
+	return &attempt{Config: w.Config, name: w.name, plan: w.plan, peers: &w.peers, branch: w.branch, lineage: &w.lineage}
 }
 
 // snapshot runs one attempt and records its outcome.
@@ -133,11 +135,6 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 	sealVersion, err := w.Store.Version(ctx, sealKey)
 	if err != nil {
 		return err
-	}
-	if before.SealVersion != 0 && before.SealVersion != sealVersion { // a seal migration runs before the Scheduler starts
-		if err := dropRevision(ctx, w.Raw()); err != nil {
-			return err
-		}
 	}
 
 	triggeredByChange := w.throttle.begin(w.plan, before, w.backlog.oldestSeen(), start)
@@ -181,7 +178,7 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 		st.LastSize = size
 		st.Reach = reach
 
-		st.LastError = h.warning(w.name)
+		st.LastError = ""
 		st.ConsecutiveErrors = 0
 		st.RetryAt = time.Time{}
 
@@ -199,7 +196,6 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 
 	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
 	w.nextForkCheck = time.Now().Add(forkCheckEvery)
-	w.uploaded = true
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
 	return w.prune(ctx, a)

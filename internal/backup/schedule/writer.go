@@ -1,10 +1,8 @@
 package schedule
 
 import (
-	"cmp"
 	"context"
 	"maps"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -17,29 +15,22 @@ const (
 	writerKey = keyPrefix + "writer"
 )
 
-// writer identifies this cluster in buckets and directories since its creation or last restore.
+// writer identifies this cluster in buckets and directories since its creation, or its last restore or fork.
 type writer struct {
-	ID       string    `json:"id"`
-	Parent   string    `json:"parent,omitempty"`  // the writer whose state was restored
-	Index    uint64    `json:"index,omitempty"`   // of the restored snapshot
-	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first ran a plan
+	ID         string `json:"id"`
+	ForkedFrom string `json:"forked_from,omitempty"` // see offsite.Writer
 	// Uploads maps each plan's name to the Raft index of its last started upload.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
 	// Ledgers identifies those uploads. An earlier release drops it whenever it writes this record, so it is never out of date.
-	Ledgers map[string]ledger `json:"ledgers,omitempty"`
-	// Supersedes is described at offsite.Writer. A restore takes it from the snapshot, and adds the installation's.
-	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
-	Resumed    []string          `json:"resumed,omitempty"` // the plans whose next attempt carries out a Resume
+	Ledgers    map[string]ledger `json:"ledgers,omitempty"`
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"` // see offsite.Writer
+	Resumed    []string          `json:"resumed,omitempty"`    // the plans whose next attempt carries out a Resume
 }
 
 // forPlan is the identity under which the plan called name uploads.
 func (w writer) forPlan(clusterID, name string) offsite.Writer {
-	out := offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name, Supersedes: w.Supersedes}
-	if w.Parent != "" {
-		out.Origin = &offsite.Origin{Writer: w.Parent, Index: w.Index, Restored: w.Restored}
-	}
-	return out
+	return offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name, Supersedes: w.Supersedes, ForkedFrom: w.ForkedFrom}
 }
 
 // mergeIndexes returns a new map with the higher index of each key in a and b.
@@ -54,7 +45,7 @@ func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
 
 // isUnrecorded reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
 func (w writer) isUnrecorded(s offsite.Snapshot, lastRestore uint64) bool {
-	if s.WriterID != w.ID { // the installation's earlier writers all stopped at the last restore
+	if s.WriterID != w.ID { // an earlier release's rollback kept the installation, whose earlier writers stopped then
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}
 
@@ -109,48 +100,26 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 
 	restored, err := isRestored(ctx, tx, writerKey)
 	if restored {
-		w = writer{Parent: cmp.Or(w.ID, w.Parent), Supersedes: w.Supersedes}
+		w = writer{Supersedes: w.Supersedes}
 	}
 	return w, err
 }
 
-// ensureWriter returns this cluster's writer and installation. It generates a writer if the installation has none. The anchor must exist.
-func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i installation, err error) {
+// ensureWriter returns this cluster's writer, and gives it an ID if it has none. The anchor must exist.
+func ensureWriter(ctx context.Context, store storage.Store) (w writer, err error) {
 	err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		w, err = loadWriter(ctx, tx)
 		if err != nil {
 			return err
 		}
-		i, err = ensureInstallation(ctx, raw, w)
-		if err != nil {
-			return err
-		}
-		if offsite.InstallationOf(w.ID) == i.ID {
+		if w.ID != "" {
 			return nil
 		}
 
-		w = w.successor(i)
+		w.ID = offsite.NewWriterID()
 		return storage.PutJSON(tx, writerKey, w)
 	})
-	return w, i, err
-}
-
-// successor returns a new writer of i, which continues from w's data.
-func (w writer) successor(i installation) writer {
-	next := writer{ID: offsite.NewWriterID(i.ID), Parent: cmp.Or(w.ID, w.Parent), Resumed: w.Resumed}
-	next.Supersedes = mergeIndexes(w.Supersedes, mergeIndexes(i.Supersedes, i.Ancestors))
-
-	if next.Parent != "" {
-		parent := offsite.InstallationOf(next.Parent)
-		next.Index = cmp.Or(i.Ancestors[parent], i.Index)
-		next.Restored = time.Now().UTC()
-		if next.Index > next.Supersedes[parent] {
-			next.Supersedes[parent] = next.Index
-		}
-	}
-
-	delete(next.Supersedes, i.ID) // after a rollback, the parent is of this installation
-	return next
+	return w, err
 }
 
 func updateWriter(ctx context.Context, store storage.Store, change func(*writer)) (w writer, err error) {
@@ -183,6 +152,7 @@ func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload, su
 		}
 		w.Ledgers[name] = w.ledger(name).add(u, sum)
 		w.Uploads = mergeIndexes(w.Uploads, map[string]uint64{name: u.Index})
+		w.Supersedes = mergeIndexes(w.Supersedes, u.Writer.Supersedes)
 		return storage.PutJSON(tx, writerKey, w)
 	})
 }

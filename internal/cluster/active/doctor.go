@@ -44,8 +44,6 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 	var maxAge time.Duration
 	if cached {
 		maxAge = schedule.MonitorMaxAge
-	} else {
-		s.schedules.RecheckRivals(ctx)
 	}
 
 	pinned, correctID, err := s.schedules.RestoreFilters(ctx)
@@ -58,20 +56,15 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 	var rehearsals sync.WaitGroup
 	for i, r := range reports {
 		d := &all[i]
-		succeedsBesideRival := r.Bucket.Rival != "" && r.ConsecutiveErrors == 0
 		*d = doctor.Schedule{
 			Name:    r.Name,
 			Problem: r.Problem(),
 			Failing: r.ConsecutiveErrors > 0,
 			Stale:   r.LastStart.IsZero() || r.Late(),
 			Paused:  r.Bucket.Paused,
-			Rival:   succeedsBesideRival,
 			Taken:   r.LastStart,
 			Behind:  r.Behind,
 			Delay:   r.Delay,
-		}
-		if !r.Bucket.Paused {
-			d.RivalURL, d.RivalAhead = r.Bucket.Rival, r.Bucket.LacksRivalData()
 		}
 		if r.Plan.S3 == nil {
 			continue
@@ -87,15 +80,16 @@ func (s *Session) CheckSchedules(ctx context.Context, cached bool) ([]doctor.Sch
 		d.RestorePinned, d.RestoreClusterID = pinned, correctID
 
 		if !d.Stale {
-			rehearsals.Go(func() {
-				s.rehearseRestore(ctx, d, maxAge)
-				d.CopyURLs = findOtherCopies(d.Rehearsal, offsite.InstallationOf(r.Bucket.Writer))
-			})
+			rehearsals.Go(func() { s.rehearseRestore(ctx, d, maxAge) })
 		}
 	}
 	rehearsals.Wait()
 
+	if !cached { // after the rehearsals, which may have found a rival
+		s.schedules.RecheckRivals(ctx)
+	}
 	for i := range all {
+		all[i].Rivals = s.findRivals(ctx, all[i].Name)
 		all[i].Peers = s.schedules.Peers(all[i].Name)
 	}
 	return all, err
@@ -110,21 +104,15 @@ func (s *Session) rehearseRestore(ctx context.Context, d *doctor.Schedule, maxAg
 	d.RestoreBlock = result.RestoreBlock
 	d.Listed = result.Listed
 	d.Rehearsing = errors.Is(result.Err, schedule.ErrRehearsing)
-	d.Copies = errors.Is(result.Err, offsite.ErrCopies)
-	d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !d.Copies
+	d.Shared = errors.Is(result.Err, offsite.ErrAmbiguous) && !errors.Is(result.Err, offsite.ErrCopies)
 }
 
-// findOtherCopies returns the URLs among which a rehearsal could not choose, except that of this cluster's installation.
-func findOtherCopies(rehearsal error, installation string) (urls []string) {
-	copies, ok := errors.AsType[*offsite.CopiesError](rehearsal)
-	if !ok {
-		return nil
+// findRivals returns none if the schedule cannot be read. Its rehearsal fails then too.
+func (s *Session) findRivals(ctx context.Context, name string) doctor.Rivals {
+	r, _, _ := s.schedules.Report(ctx, name)
+	rivals := doctor.Rivals{OwnURL: r.LastURL, Ahead: r.Bucket.Behind, Problem: r.Bucket.Warning(name)}
+	for _, rival := range r.Bucket.Rivals {
+		rivals.URLs = append(rivals.URLs, rival.URL)
 	}
-
-	for _, s := range copies.Choices {
-		if s.Installation() != installation {
-			urls = append(urls, s.URL)
-		}
-	}
-	return urls
+	return rivals
 }

@@ -3,7 +3,6 @@ package active
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/core/clock"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
@@ -21,7 +20,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
 
 	if c.Trial {
-		context.AfterFunc(ctx, s.schedules.WatchChanges()) // a snapshot that is saved by hand includes the revision
+		context.AfterFunc(ctx, s.schedules.WatchChanges()) // a snapshot that is saved by hand must show its changes too
 	} else {
 		s.startExternalJobs(ctx, c)
 	}
@@ -49,7 +48,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 
 // startExternalJobs starts the backups, the engines' background tasks and the plugins.
 func (s *Session) startExternalJobs(ctx context.Context, c Config) {
-	s.schedules.Start(schedule.WithMinRetention(ctx, s.minRetention), &s.done) // first, so that it sees the writes of the other jobs
+	s.schedules.Start(ctx, &s.done) // first, so that it sees the writes of the other jobs
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
 		jobs := map[string]lease.Job{"run the engines' background tasks": c.ifClockChecked(workers.Sweep)}

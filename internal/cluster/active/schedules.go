@@ -16,6 +16,7 @@ func newScheduler(c Config) *schedule.Scheduler {
 		Store:         c.Store,
 		Source:        c.Node,
 		Logger:        c.Logger.Named("snapshot"),
+		MinRetention:  c.MinRetention,
 		DoubtfulSince: c.doubtfulSince,
 		Observe: func(name, storageType string, took time.Duration, failed bool) {
 			labels := scheduleLabels(name, storageType)

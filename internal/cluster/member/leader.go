@@ -39,7 +39,10 @@ type leaderRecord struct {
 	APIAddr     string    `json:"api_addr"`
 	ClusterAddr string    `json:"cluster_addr"`
 	Since       time.Time `json:"since"`
-	TracksReads bool      `json:"tracks_reads"` // earlier releases omit it
+
+	// Earlier releases omit these.
+	TracksReads  bool `json:"tracks_reads"`
+	MarksChanges bool `json:"marks_changes"` // see package changes
 }
 
 // Leader describes the node that leads.
@@ -50,7 +53,15 @@ type Leader struct {
 
 // RecordLeadership publishes that this node leads, and its addresses.
 func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr string) error {
-	rec := leaderRecord{NodeID: m.id, APIAddr: apiAddr, ClusterAddr: clusterAddr, Since: time.Now().UTC(), TracksReads: true}
+	rec := leaderRecord{
+		NodeID:       m.id,
+		APIAddr:      apiAddr,
+		ClusterAddr:  clusterAddr,
+		Since:        time.Now().UTC(),
+		TracksReads:  true,
+		MarksChanges: true,
+	}
+
 	tx := storage.Begin(m.Store)
 	if err := storage.PutJSON(tx, LeaderPath, rec); err != nil {
 		return err

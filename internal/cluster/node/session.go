@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -169,12 +170,19 @@ func (n *Node) recordLeadership(ctx context.Context, m *member.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 
-	err := m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr)
+	err := n.replaceLeaderRecord(ctx, m)
 	n.unrecorded = err != nil
 	if errors.Is(err, syscall.ENOSPC) {
 		return m.VerifyLeader(ctx)
 	}
 	return err
+}
+
+func (n *Node) replaceLeaderRecord(ctx context.Context, m *member.Member) error {
+	if err := changes.CatchUp(ctx, m.Store); err != nil { // it reads the previous leader's record
+		return err
+	}
+	return m.RecordLeadership(ctx, n.config.APIAddr, n.config.ClusterAddr)
 }
 
 // endSession returns once the Session's background work has stopped, even if another goroutine was opening or closing it.

@@ -105,10 +105,6 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 		return err
 	}
 
-	if s.Ignored != "" {
-		r.config.Logger.Warn("ignoring a later snapshot from another copy of the cluster; to restore it, name it in the restore block",
-			"url", s.Ignored)
-	}
 	if s.Newer != "" {
 		r.config.Logger.Warn("ignoring a snapshot that may be newer, because it has no upload receipt; "+
 			"to restore it, name it in the restore block",

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/backup/schedule"
+	"github.com/strongroom/strongroom/internal/backup/changes"
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 	"github.com/strongroom/strongroom/internal/tempfile"
 )
@@ -29,21 +29,22 @@ const (
 // archive is a snapshot that was received whole and checked, except for its sealed checksums.
 type archive struct {
 	*snapshot.Checked
-	file         *os.File // unlinked, so it disappears with the process
-	installation []byte   // see schedule.RecordRestore
-}
-
-func (a *archive) captureInstallation(key string, value []byte) error {
-	if key == schedule.InstallationKey {
-		a.installation = bytes.Clone(value)
-	}
-	return nil
+	file *os.File // unlinked, so it disappears with the process
 }
 
 // state returns the state stream from its beginning.
 func (a *archive) state() (io.Reader, error) {
 	_, state, err := snapshot.State(io.NewSectionReader(a.file, 0, math.MaxInt64))
 	return state, err
+}
+
+// inheritChanges records in raw that the restored data has the snapshot's changes.
+func (a *archive) inheritChanges(ctx context.Context, raw storage.Store) error {
+	set, err := changes.InSnapshot(io.NewSectionReader(a.file, 0, math.MaxInt64))
+	if err != nil {
+		return err
+	}
+	return changes.Inherit(ctx, raw, set)
 }
 
 // receiveSnapshot stores the snapshot from r in dir, and checks it as it arrives. The sender may be anyone, so it stops at
@@ -62,7 +63,7 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 	}
 
 	a := &archive{file: file}
-	a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir, a.captureInstallation)
+	a.Checked, err = checkSnapshot(&spool{ctx: ctx, from: r, file: file, limit: headLimit}, dir)
 	if err != nil {
 		file.Close()
 		return nil, describeReceiveError(err)
@@ -71,7 +72,7 @@ func receiveSnapshot(ctx context.Context, dir string, r io.Reader) (*archive, er
 }
 
 // checkSnapshot checks that dir has room for the size in the snapshot's header, and then scans the whole snapshot.
-func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) error) (*snapshot.Checked, error) {
+func checkSnapshot(s *spool, dir string) (*snapshot.Checked, error) {
 	meta, _, err := snapshot.State(s)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func checkSnapshot(s *spool, dir string, visit func(key string, value []byte) er
 
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
 	alreadyRead := io.NewSectionReader(s.file, 0, s.size)
-	checked, err := snapshot.Scan(io.MultiReader(alreadyRead, s), visit)
+	checked, err := snapshot.Scan(io.MultiReader(alreadyRead, s), nil)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
 		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. " +
 			"Import it into a new cluster with \"vault operator import\"")

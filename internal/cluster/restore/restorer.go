@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -224,7 +223,7 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 		if err := r.checkSeal(r.ctx, m, rec); err != nil {
 			return err
 		}
-		return schedule.RecordRestore(r.ctx, m.Store, a.Meta, a.installation)
+		return a.inheritChanges(r.ctx, m.Store)
 	})
 	if err != nil {
 		r.abortInstall()

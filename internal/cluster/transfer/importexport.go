@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -129,6 +130,9 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 	err = s.node.ReplaceState(ctx, m, func() error {
 		s.logger.Warn("importing an export file; this replaces the new cluster's data")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
+			return err
+		}
+		if err := changes.Add(ctx, m.Store, nil); err != nil {
 			return err
 		}
 		if err := schedule.MarkAllDue(ctx, m.Barrier); err != nil { // unlike a rollback, an import keeps each schedule's status

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/backup/schedule"
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/request/sys"
@@ -30,10 +30,10 @@ const restoreLimit = 10 * time.Minute
 // IsMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
 func IsMembership(key string) bool {
 	switch key {
-	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
+	case member.TrustPath, member.LeaderPath, membership.AutopilotPath:
 		return true
 	}
-	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix)
+	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix) || changes.IsRecord(key)
 }
 
 // isKeyMaterial reports whether key is one of the records that decide who can unseal the cluster or approve a ceremony.
@@ -93,6 +93,11 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		return "", err
 	}
 
+	restoredChanges, err := changes.InSnapshot(fromStart(file))
+	if err != nil {
+		return "", err
+	}
+
 	reencrypt, err := barrier.Reencrypter(m.Barrier, snap.keyring, snap.rootKey)
 	foreign := errors.Is(err, barrier.ErrCorrupt) // this cluster cannot decrypt the snapshot
 	if err != nil && !foreign {
@@ -124,7 +129,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 
 	keepsOwnRecord := func(key string) bool {
 		isKeptKey := !foreign && isKeyMaterial(key)
-		return IsMembership(key) || isKeptKey || key == schedule.RevisionKey
+		return IsMembership(key) || isKeptKey
 	}
 
 	// From here on the restore finishes, even if the client disconnects.
@@ -132,10 +137,18 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	defer cancel()
 	err = s.node.ReplaceState(ctx, m, func() error {
 		s.logger.Warn("restoring a snapshot", "id", snap.Meta.ID, "created", snap.Meta.Created, "cluster_id", snap.Meta.ClusterID)
-		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta, snap.installation); err != nil {
+
+		// A rollback is a change that discards the cluster's own. It may claim the snapshot's only once it has them.
+		if err := changes.Add(ctx, m.Store, nil); err != nil {
 			return err
 		}
-		return m.Store.Restore(ctx, open, keepsOwnRecord)
+		if err := m.Store.Restore(ctx, open, keepsOwnRecord); err != nil {
+			return err
+		}
+		if err := changes.Inherit(ctx, m.Store, restoredChanges); err != nil {
+			s.logger.Warn("cannot record the restored snapshot's changes, so the doctor may ask which history to keep", "error", err)
+		}
+		return nil
 	})
 	if err != nil {
 		return "", fmt.Errorf("node: restore: %w", err)
@@ -189,7 +202,6 @@ type scannedSnapshot struct {
 	*snapshot.Checked
 	seal             seal.Config
 	keyring, rootKey []byte // encrypted
-	installation     []byte // see schedule.RecordRollback
 }
 
 func scanSnapshot(file *os.File) (snap scannedSnapshot, err error) {
@@ -199,8 +211,6 @@ func scanSnapshot(file *os.File) (snap scannedSnapshot, err error) {
 			snap.keyring = bytes.Clone(value)
 		case barrier.RootKeyPath:
 			snap.rootKey = bytes.Clone(value)
-		case schedule.InstallationKey:
-			snap.installation = bytes.Clone(value)
 		case member.SealPath:
 			if err := json.Unmarshal(value, &snap.seal); err != nil {
 				return engine.Invalidf("the snapshot has no valid seal configuration; nothing was changed")

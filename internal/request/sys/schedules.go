@@ -71,7 +71,7 @@ func (s scheduleRoutes) routes() []engine.Route {
 		{
 			Path: auto + "resume/{name}",
 			Help: "Resume a paused schedule, " +
-				"and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.",
+				"and discard the changes that other copies of the cluster have stored so far, so that a restore chooses this cluster.",
 			Sudo:    true,
 			Fields:  name,
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},

@@ -43,11 +43,18 @@ func CheckStream(r io.Reader, visit func(key string, size int) error) error {
 
 // ScanStream is CheckStream with the stored values. A value is valid only during the call.
 func ScanStream(r io.Reader, visit func(key string, value []byte) error) error {
-	p := newParser(func(key, stored []byte) error {
+	return ScanEntries(r, func(key string, entry storage.Entry) error {
 		if visit == nil {
 			return nil
 		}
-		return visit(string(key), stored[versionSize:])
+		return visit(key, entry.Value)
+	})
+}
+
+// ScanEntries is ScanStream with the versions.
+func ScanEntries(r io.Reader, visit func(key string, entry storage.Entry) error) error {
+	p := newParser(func(key, stored []byte) error {
+		return visit(string(key), storage.Entry{Version: binary.BigEndian.Uint64(stored), Value: stored[versionSize:]})
 	})
 	if _, err := io.Copy(p, r); err != nil {
 		return err

@@ -9,11 +9,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
+// markingWatcher marks batches at "mark", and merges at "merge".
+func markingWatcher(applied func(uint64)) *storage.Watcher {
+	return &storage.Watcher{
+		Wants:     func(b storage.Batch) bool { return !b.Routine },
+		Applied:   applied,
+		Mark:      func() storage.Write { return storage.Write{Key: "mark"} },
+		MarkMerge: func() storage.Write { return storage.Write{Key: "merge"} },
+	}
+}
+
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	s := lead(t, Config{})
 	var reported, own atomic.Int64
-	stop := s.Watch(&storage.Watcher{Wants: func(b storage.Batch) bool { return !b.Routine }, Applied: func(uint64) { reported.Add(1) }})
+	stop := s.Watch(markingWatcher(func(uint64) { reported.Add(1) }))
 	commit := func(prepare func(*storage.Tx)) error {
 		tx := storage.Begin(s)
 		tx.Put("k", nil)
@@ -38,36 +48,25 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-func TestWatchInvalidatesAKey(t *testing.T) {
+func TestWatchMarksInTheSameCommit(t *testing.T) {
 	t.Parallel()
 	s := lead(t, Config{})
-	stop := s.Watch(&storage.Watcher{Wants: func(b storage.Batch) bool { return !b.Routine }, Applied: func(uint64) {}, Invalidates: "mark"})
+	stop := s.Watch(markingWatcher(func(uint64) {}))
 	write := func(key string, routine bool) error {
 		return s.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: key}}, Routine: routine})
 	}
-
-	for _, test := range []struct {
-		name    string
-		deletes bool
-		do      func() error
-	}{
-		{"a routine write", false, func() error { return write("a", true) }},
-		{"a write", true, func() error { return write("z", false) }},
-		{"a merge", true, func() error {
-			return s.Merge(t.Context(), storage.Merge{Puts: storagetest.Puts(storagetest.Put("m", ""))})
-		}},
-		{"a write after stop", true, func() error {
-			stop()
-			return write("a", false)
-		}},
-	} {
-		if err := errors.Join(write("mark", true), test.do()); err != nil {
-			t.Fatal(err)
-		}
-
-		version, err := s.Version(t.Context(), "mark")
-		if err != nil || (version == 0) != test.deletes {
-			t.Errorf("%s leaves the key at version %d: %v", test.name, version, err)
+	wantMark := func(mark, key string, want bool, err error) {
+		t.Helper()
+		marked, markErr := s.Version(t.Context(), mark)
+		written, keyErr := s.Version(t.Context(), key)
+		if err := errors.Join(err, markErr, keyErr); err != nil || (marked == written) != want {
+			t.Errorf("%s has version %d, and its mark %d: %v", key, written, marked, err)
 		}
 	}
+
+	wantMark("mark", "routine", false, write("routine", true))
+	wantMark("mark", "z", true, write("z", false))
+	wantMark("merge", "n", true, s.Merge(t.Context(), storage.Merge{Puts: storagetest.Puts(storagetest.Put("b", ""), storagetest.Put("n", ""))}))
+	stop()
+	wantMark("mark", "after stop", true, write("after stop", false))
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
@@ -65,7 +66,7 @@ func (f fixture) state() (saved []byte, values map[string]string) {
 	f.must(err)
 	values = map[string]string{}
 	f.must(raftstore.ReadPairs(stream, func(key string, value []byte) error {
-		if !slices.Contains([]string{"core/clock", "core/leader", "core/key-usage", "core/installation", "core/revision"}, key) {
+		if !slices.Contains([]string{"core/clock", "core/leader", "core/key-usage"}, key) && !changes.IsRecord(key) {
 			values[key] = string(value)
 		}
 		return nil

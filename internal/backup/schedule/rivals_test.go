@@ -10,14 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// changeData does to the revision what a watched write does.
+// changeData records a change.
 func changeData(t *testing.T, store storage.Store) {
 	t.Helper()
-	if err := dropRevision(t.Context(), store); err != nil {
+	if err := changes.Add(t.Context(), store, nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -89,26 +90,18 @@ func TestFreshCloneCountsOnlyAfterAChange(t *testing.T) {
 	})
 }
 
-// Once both have restarted, production cannot tell whether it is the copy. So neither side's change may win.
 func TestRestartAfterADrill(t *testing.T) {
-	for _, drillChanges := range []bool{false, true} {
-		planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
-			production.backUp(t)
-			volume := cloneStore(t, store)
-			if drillChanges {
-				changeData(t, volume)
-			} else {
-				changeData(t, store)
-			}
-			clone := boot(t, volume)
-			clone.backUp(t)
-			clone.stop()
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		production.backUp(t)
+		changeData(t, store) // the clone has a change that no snapshot has yet
+		clone := boot(t, cloneStore(t, store))
+		clone.backUp(t)
+		clone.stop()
 
-			production.restart(t, store)
-			production.backUp(t)
-			wantRestore(t, dir, "")
-		})
-	}
+		changeData(t, store)
+		production.restart(t, store)
+		wantRestore(t, dir, production.backUp(t).LastURL)
+	})
 }
 
 func TestPlanWithOlderDataNoticesTheClone(t *testing.T) {
@@ -147,9 +140,9 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 		defer clone.stop()
 		warning := clone.backUp(t).LastError
 		wantRestore(t, dir, newest.LastURL)
-		missing := shared.LastStart.Format(time.RFC3339) + " and " + newest.LastStart.Format(time.RFC3339)
-		if !strings.Contains(warning, missing) {
-			t.Errorf("the warning does not name the changes between %s: %s", missing, warning)
+		missing := offsite.FormatTime(shared.Bucket.Last.Time) + ", last change there: " + offsite.FormatTime(newest.Bucket.Last.Time)
+		if !strings.Contains(warning, "behind") || !strings.Contains(warning, missing) || strings.Contains(warning, "resume") {
+			t.Errorf("want a cluster that is behind since %s: %s", missing, warning)
 		}
 
 		changeData(t, volume)
@@ -161,35 +154,50 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 		production.stop()
 		production.start(t, store) // its workers have not started yet
 		production.scheduler.RecheckRivals(t.Context())
-		if got := production.report(t).Bucket.Rival; got != want {
-			t.Errorf("the status names %s, but the rival's newest snapshot is %s", got, want)
+		if got := production.report(t).Bucket.Rivals; len(got) != 1 || got[0].URL != want {
+			t.Errorf("the status names %v, but the rival's newest snapshot is %s", got, want)
 		}
 	})
 }
 
-func TestRestoredCopyCountsOnlyAfterAChange(t *testing.T) {
-	for name, change := range map[string]func(*model, *machine){
-		"a write":     func(m *model, c *machine) { changeData(m.t, c.store) },
-		"a rollback":  func(m *model, c *machine) { m.restore(c, c.last, RecordRollback) },
-		"a downgrade": func(m *model, c *machine) { m.must(dropLedgers(m.t.Context(), c.store)) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			m := newModel(t)
-			drill := m.restore(m.newMachine(), m.backedUp, RecordRestore)
-			drill.idle = true
-			m.backUpTimes(drill, 1)
-			m.production.term++ // otherwise the copy pauses
+// A receipt lists only the newest branches.
+func TestVeryOldVolumeBlocksNoRestore(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, status func() Status) {
+		production.backUp(t)
+		volume := cloneStore(t, store)
+		for range 2 * offsite.MaxReceiptChanges {
+			changeData(t, store)
+		}
+		production.restart(t, store)
+		production.backUp(t)
 
-			m.backUpTimes(m.production, 1)
-			m.backUpTimes(drill, 1)
-			m.wantSettled()
+		clone := boot(t, volume)
+		clone.backUp(t)
+		clone.stop()
 
-			change(m, drill)
-			m.backUpTimes(drill, 1)
-			m.backUpTimes(m.production, 1)
-			m.wantFork()
-		})
-	}
+		time.Sleep(forkCheckEvery + time.Minute)
+		wantRestore(t, dir, status().LastURL)
+	})
+}
+
+func TestNoWriteAndNoWaitingSettlesTwoHistories(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, status func() Status) {
+		production.backUp(t)
+		runClone(t, store)
+
+		for range 10 {
+			changeData(t, store)
+			time.Sleep(day)
+		}
+		wantRestore(t, dir, "")
+		if st := status(); !strings.Contains(st.LastError, "resume/local") {
+			t.Errorf("no warning: %+v", st)
+		}
+
+		resume(t, store)
+		time.Sleep(time.Minute)
+		wantRestore(t, dir, status().LastURL)
+	})
 }
 
 func TestNextActiveNodeKnowsWhetherAChangeIsPending(t *testing.T) {

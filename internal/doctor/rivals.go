@@ -1,0 +1,50 @@
+package doctor
+
+import "strings"
+
+// Rivals are the other copies of the cluster that have stored changes which it may lack.
+type Rivals struct {
+	URLs    []string // the newest snapshot of each
+	OwnURL  string   // this cluster's, or ""
+	Ahead   bool     // one of them has all changes of this cluster
+	Problem string   // a sentence
+}
+
+func (s Schedule) hasRivals() bool { return len(s.Rivals.URLs) > 0 }
+
+// checkRivals is critical whatever other schedules exist, because the cluster itself may lack changes.
+func (s Schedule) checkRivals(c *Check) {
+	if s.hasRivals() {
+		c.add(Critical, "backup_failing", s.rivalFix(), "In the schedule %q, %s", s.Name, s.Rivals.Problem)
+	}
+}
+
+// rivalFix only compares. Owners paste a whole fix, so each command that chooses a history is a comment.
+func (s Schedule) rivalFix() string {
+	r := s.Rivals
+	choose := "To keep the other data,"
+	if r.Ahead {
+		choose = "Otherwise"
+	}
+
+	var lines, comparisons []string
+	if r.Ahead {
+		lines = append(lines, "# If you restored older data on purpose, see docs/operations/backup.md#choose-between-two-copies",
+			"# If the other copy is in use, stop this cluster.")
+	}
+	for _, url := range r.URLs {
+		lines = append(lines, offerRestore(choose, url))
+		if r.OwnURL != "" {
+			comparisons = append(comparisons, "vault operator raft snapshot diff "+quoteURL(r.OwnURL)+" "+quoteURL(url))
+		}
+	}
+	if !r.Ahead {
+		lines = append(lines, "# To keep this cluster's data, stop the other copy, and run: vault write -f "+s.path("resume"))
+	}
+
+	if len(comparisons) == 0 {
+		return strings.Join(lines, "\n") + "\n" + s.backupFix()
+	}
+	lines = append(lines, "# This lists the secrets that differ, and changes nothing:")
+	return strings.Join(append(lines, comparisons...), "\n")
+}
