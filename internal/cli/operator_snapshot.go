@@ -24,7 +24,7 @@ func snapshotGroup() *command {
 	return &command{
 		name: "snapshot", synopsis: "Save, restore and inspect snapshots",
 		help: "A snapshot contains all of a cluster's data. The data stays encrypted, exactly as in storage.",
-		sub:  []*command{snapshotBackupCommand(), snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
+		sub:  []*command{snapshotBackupCommand(), snapshotDiffCommand(), snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
 	}
 }
 

@@ -40,6 +40,16 @@ The exit code is 2 if the snapshot is damaged or the keys cannot decrypt it.`
 type snapshotKeys struct {
 	file, config string
 	fromFile     []string // the keys in file
+	entered      []string // the keys from stdin or the last prompt
+}
+
+func declareSnapshotKeys(f *flag.FlagSet) *snapshotKeys {
+	keys := &snapshotKeys{}
+	f.StringVar(&keys.file, "key-file", "",
+		"`File` with the unseal keys: one per line, a recovery kit, or the output of 'operator init'.")
+	f.StringVar(&keys.config, "config", "",
+		"The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
+	return keys
 }
 
 func snapshotVerifyCommand() *command {
@@ -49,11 +59,7 @@ func snapshotVerifyCommand() *command {
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: snapshotVerifyHelp,
 		setup: func(f *flag.FlagSet) action {
-			var keys snapshotKeys
-			f.StringVar(&keys.file, "key-file", "",
-				"`File` with the unseal keys: one per line, a recovery kit, or the output of 'operator init'.")
-			f.StringVar(&keys.config, "config", "",
-				"The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
+			keys := declareSnapshotKeys(f)
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 
@@ -119,7 +125,7 @@ type verification struct {
 	RejectedKeys []int `json:"rejected_keys"` // 1-based positions of the given keys that do not match
 }
 
-func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys snapshotKeys) error {
+func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys *snapshotKeys) error {
 	if err := source.makeSeekable(ctx); err != nil {
 		return err
 	}
@@ -128,12 +134,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		return verifyError(err)
 	}
 
-	useShares := keys.config == "" && snap.Seal.SharesUnseal()
-	unseal := unsealWithShares
-	if snap.Seal.Auto() && !useShares {
-		unseal = unsealWithConfig
-	}
-	rejected, err := unseal(ctx, c, snap, keys)
+	rejected, err := keys.unseal(ctx, c, snap)
 	if err != nil {
 		return err
 	}
@@ -175,9 +176,25 @@ func verifyError(err error) error {
 	return usagef("Error reading the snapshot: %w", err)
 }
 
-func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
+// unseal opens snap, and returns the positions of the given keys that do not match.
+func (k *snapshotKeys) unseal(ctx context.Context, c *call, snap *verify.Snapshot) (rejected []int, err error) {
+	useShares := k.config == "" && snap.Seal.SharesUnseal()
+	if snap.Seal.Auto() && !useShares {
+		return unsealWithConfig(ctx, c, snap, k)
+	}
+	return unsealWithShares(ctx, c, snap, k)
+}
+
+func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
 	if keys.config != "" {
 		return nil, usagef("This snapshot has no auto seal: leave out -config, and give %s", keysNeeded(snap, "unseal"))
+	}
+
+	if keys.entered != nil { // for another snapshot
+		rejected, err = snap.UnsealWithShares(ctx, keys.entered)
+		if err == nil || c.ReadPassword == nil {
+			return rejected, keysError(snap, "unseal", err)
+		}
 	}
 
 	shares := keys.fromFile
@@ -193,6 +210,7 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 		if err != nil {
 			return nil, err
 		}
+		keys.entered = shares
 	case c.options.nonInteractive:
 		return nil, usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file",
 			keysNeeded(snap, "unseal"))
@@ -202,13 +220,14 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 		if err != nil {
 			return nil, err
 		}
+		keys.entered = shares
 	}
 
 	rejected, err = snap.UnsealWithShares(ctx, shares)
 	return rejected, keysError(snap, "unseal", err)
 }
 
-func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
+func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
 	if keys.config == "" && snap.Seal.Type == multiSeal {
 		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot decrypt the snapshot: only a seal can.\n"+
 			"Pass the server's configuration with -config=FILE. The file needs only one of the seal stanzas.", snap.Seal.Describe())

@@ -1,9 +1,10 @@
-// Package verify opens a snapshot without a server: it decrypts every record and counts what the snapshot contains.
+// Package verify opens a snapshot without a server: it decrypts every record and counts what the snapshot contains, or compares two.
 // It keeps one record in memory at a time, writes nothing, and never returns a stored value.
 package verify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"encoding/json"
@@ -32,6 +33,7 @@ type Snapshot struct {
 
 	file        io.ReadSeeker
 	keyring     []byte
+	rootBox     []byte           // the root key, encrypted with the cluster's oldest key
 	recoveryBox []byte           // the encrypted verifier of the recovery key; nil without an auto seal
 	barrier     *barrier.Barrier // nil until Unseal succeeds
 }
@@ -40,7 +42,12 @@ type Snapshot struct {
 func Open(ctx context.Context, file io.ReadSeeker) (*Snapshot, error) {
 	s := &Snapshot{file: file}
 	var sealConfig []byte
-	wanted := map[string]*[]byte{member.SealPath: &sealConfig, barrier.KeyringPath: &s.keyring, member.RecoveryKeyPath: &s.recoveryBox}
+	wanted := map[string]*[]byte{
+		member.SealPath:        &sealConfig,
+		barrier.KeyringPath:    &s.keyring,
+		barrier.RootKeyPath:    &s.rootBox,
+		member.RecoveryKeyPath: &s.recoveryBox,
+	}
 	checked, err := s.scan(ctx, func(key string, value []byte) {
 		if to := wanted[key]; to != nil {
 			*to = bytes.Clone(value)
@@ -98,6 +105,39 @@ func (s *Snapshot) Unseal(ctx context.Context, key []byte) error {
 	return s.openKeyring(ctx, root)
 }
 
+// UnsealBoth opens two snapshots with as few calls of unseal as it can. It returns the error of the first that stays sealed.
+func UnsealBoth(ctx context.Context, a, b *Snapshot, unseal func(*Snapshot) error) error {
+	failures := map[*Snapshot]error{}
+	for _, s := range []*Snapshot{a, b} {
+		if s.barrier == nil && ctx.Err() == nil {
+			failures[s] = unseal(s)
+		}
+		a.unsealFrom(ctx, b)
+		b.unsealFrom(ctx, a)
+	}
+
+	for _, s := range []*Snapshot{a, b} {
+		if s.barrier == nil {
+			return cmp.Or(failures[s], ctx.Err())
+		}
+	}
+	return nil
+}
+
+// unsealFrom opens s if other is an unsealed snapshot of the same cluster. Every keyring has the cluster's oldest key (ADR 8).
+func (s *Snapshot) unsealFrom(ctx context.Context, other *Snapshot) {
+	if s.barrier != nil || other.barrier == nil {
+		return
+	}
+
+	root, err := other.barrier.Decrypt(barrier.RootKeyPath, s.rootBox)
+	if err != nil {
+		return
+	}
+	defer clear(root)
+	_ = s.openKeyring(ctx, root) // s stays sealed, and its own keys report the damage
+}
+
 func (s *Snapshot) openKeyring(ctx context.Context, root []byte) error {
 	store := storage.NewMem()
 	if err := store.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: barrier.KeyringPath, Value: s.keyring}}}); err != nil {
@@ -116,6 +156,11 @@ func (s *Snapshot) openKeyring(ctx context.Context, root []byte) error {
 // Verify decrypts every record and checks the sealed checksums. The snapshot must be unsealed.
 // Records that do not decrypt are in the report, and are not an error.
 func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
+	report, _, err := s.verify(ctx)
+	return report, err
+}
+
+func (s *Snapshot) verify(ctx context.Context) (*Report, *inventory, error) {
 	counts := newInventory()
 	checked, err := s.scan(ctx, func(key string, value []byte) {
 		counts.records++
@@ -136,12 +181,12 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 		}
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	sums, err := s.barrier.Decrypt(snapshot.SealPath, checked.Sealed)
 	if err != nil || subtle.ConstantTimeCompare(sums, checked.Sums) != 1 {
-		return nil, ErrAltered
+		return nil, nil, ErrAltered
 	}
 
 	report := counts.report()
@@ -154,7 +199,7 @@ func (s *Snapshot) Verify(ctx context.Context) (*Report, error) {
 		report.Seal.Seals = append(report.Seal.Seals, NamedSeal{p.Name, p.Type})
 	}
 	report.KeyTerm, _ = s.barrier.KeyTerm()
-	return report, nil
+	return report, counts, nil
 }
 
 // outsideBarrier reports whether a record is one that sealed nodes read: the keyring, or JSON or PEM below core/.

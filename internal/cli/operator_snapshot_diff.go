@@ -1,0 +1,202 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/verify"
+)
+
+const snapshotDiffHelp = `
+Lists the KV secrets that differ between two snapshots, and sums up the other differences, such as policies, mounts
+and the data of other engines. It ignores logins, tokens and leases. The command needs no server, changes nothing,
+and prints no secret values.
+
+    $ {cmd} monday.snap tuesday.snap
+    $ {cmd} -key-file=recovery-kit.yaml s3://backups/A.snap s3://backups/B.snap
+
+A and B are files or URLs. A prefix stands for the snapshot that a restore would use. 'snapshot list -h' describes
+the AWS_* variables.
+
+In a server's pod, the command uses that server's auto seal. Elsewhere, it takes keys as 'snapshot verify' does.
+For two snapshots of one cluster, the keys of either are enough. The exit code is 0 even if the snapshots differ.`
+
+// podConfig is the configuration that the chart starts a server with.
+const podConfig = "/tmp/storageconfig.hcl"
+
+func snapshotDiffCommand() *command {
+	return &command{
+		name: "diff", synopsis: "List the secrets that differ between two snapshots",
+		activity: "Comparing the snapshots", status: statusEarly,
+		usage: "[options] A B", min: 2, max: 2, output: local,
+		help: snapshotDiffHelp,
+		setup: func(f *flag.FlagSet) action {
+			keys := declareSnapshotKeys(f)
+			useFormat := declareLocalFormat(f)
+
+			return func(ctx context.Context, c *call) error {
+				if err := useFormat(c); err != nil {
+					return err
+				}
+				if err := keys.readFile(c); err != nil {
+					return err
+				}
+				return diffSnapshots(ctx, c, keys)
+			}
+		},
+	}
+}
+
+// snapshotDiff is the JSON output of `operator raft snapshot diff`.
+type snapshotDiff struct {
+	A comparedSnapshot `json:"a"`
+	B comparedSnapshot `json:"b"`
+	*verify.Diff
+}
+
+type comparedSnapshot struct {
+	Snapshot       string    `json:"snapshot"`
+	Created        time.Time `json:"created"`
+	ClusterID      string    `json:"cluster_id"`
+	DamagedRecords int       `json:"damaged_records"`
+}
+
+func diffSnapshots(ctx context.Context, c *call, keys *snapshotKeys) error {
+	var names [2]string
+	var snaps [2]*verify.Snapshot
+	for i := range snaps {
+		one := *c
+		one.args = c.args[i : i+1]
+		source, err := openSnapshot(ctx, &one, &snapshotSelection{})
+		if err != nil {
+			return err
+		}
+		defer source.Close()
+
+		if err := source.makeSeekable(ctx); err != nil {
+			return err
+		}
+		names[i] = source.name
+		snaps[i], err = verify.Open(ctx, source.file)
+		if err != nil {
+			return verifyError(fmt.Errorf("%s: %w", printable(source.name), err))
+		}
+	}
+
+	if err := unsealPair(ctx, c, snaps[0], snaps[1], keys, serverConfig(c)); err != nil {
+		return err
+	}
+	diff, err := verify.Compare(ctx, snaps[0], snaps[1])
+	if err != nil {
+		return verifyError(err)
+	}
+
+	describe := func(name string, r *verify.Report) comparedSnapshot {
+		return comparedSnapshot{name, r.Created, r.ClusterID, r.DamagedRecords}
+	}
+	result := snapshotDiff{describe(names[0], diff.A), describe(names[1], diff.B), diff}
+	if err := c.print(result, result.table); err != nil {
+		return err
+	}
+
+	for _, s := range []comparedSnapshot{result.A, result.B} {
+		if s.DamagedRecords > 0 {
+			c.complain(ansiYellow, fmt.Sprintf("\nWARNING! %s has %s, so the comparison may be incomplete. \"snapshot verify\" lists them.",
+				printable(s.Snapshot), countOf(s.DamagedRecords, "damaged record")))
+		}
+	}
+	return nil
+}
+
+// serverConfig returns the configuration of the server in this pod, or "".
+func serverConfig(c *call) string {
+	if c.env("VAULT_K8S_POD_NAME") == "" {
+		return ""
+	}
+	if _, err := os.Stat(podConfig); err != nil {
+		return ""
+	}
+	return podConfig
+}
+
+// unsealPair tries the auto seals in serverConfig, unless the user has supplied keys. Then it uses, or asks for, the user's keys.
+func unsealPair(ctx context.Context, c *call, a, b *verify.Snapshot, keys *snapshotKeys, serverConfig string) error {
+	hasAutoSeal := a.Seal.Auto() || b.Seal.Auto()
+	if serverConfig != "" && hasAutoSeal && !c.given("key-file", "config") {
+		err := verify.UnsealBoth(ctx, a, b, func(snap *verify.Snapshot) error { return unsealWithAnySeal(ctx, c, snap, serverConfig) })
+		if err == nil {
+			return nil
+		}
+
+		reason, _, _ := strings.Cut(err.Error(), "\n")
+		c.complain(ansiYellow, "This server's seal does not decrypt the snapshots. "+reason)
+	}
+
+	return verify.UnsealBoth(ctx, a, b, func(snap *verify.Snapshot) error {
+		_, err := keys.unseal(ctx, c, snap)
+		return err
+	})
+}
+
+func (d snapshotDiff) table() string {
+	parts := []string{table([]string{
+		row("Side", "Created", "Snapshot"),
+		row("A", formatTime(d.A.Created), printable(d.A.Snapshot)),
+		row("B", formatTime(d.B.Created), printable(d.B.Snapshot)),
+	})}
+
+	differences := map[string]string{
+		verify.OnlyInA:         "only in A",
+		verify.OnlyInB:         "only in B",
+		verify.ValueDiffers:    "value differs",
+		verify.MetadataDiffers: "same value, other metadata",
+	}
+	secrets := []string{row("Namespace", "Mount", "Secret", "Difference", "A", "B")}
+	for _, s := range d.Secrets {
+		secrets = append(secrets, row(printable(cmp.Or(s.Namespace, "root")), printable(s.Mount), printable(s.Path),
+			differences[s.Difference], describeSecretState(s.A), describeSecretState(s.B)))
+	}
+
+	other := []string{row("Namespace", "Other Records", "Only in A", "Only in B", "Different")}
+	for _, o := range d.Other {
+		subject := strings.TrimSpace(printable(o.Kind) + " " + printable(o.Name))
+		other = append(other, row(printable(cmp.Or(o.Namespace, "root")), subject, o.OnlyInA, o.OnlyInB, o.Different))
+	}
+
+	for _, rows := range [][]string{secrets, other} {
+		if len(rows) > 1 {
+			parts = append(parts, table(rows))
+		}
+	}
+
+	summary := "The snapshots differ in " + countOf(len(d.Secrets), "KV secret")
+	switch {
+	case len(d.Other) > 0:
+		summary += ", and in other records"
+	case len(d.Secrets) == 0:
+		summary = "No difference"
+	}
+	return strings.Join(append(parts, summary+". Logins, tokens and leases are not compared."), "\n\n")
+}
+
+func describeSecretState(s *verify.SecretState) string {
+	switch {
+	case s == nil:
+		return "-"
+	case s.Damaged:
+		return "damaged"
+	case s.Updated.IsZero():
+		return "exists"
+	}
+
+	text := fmt.Sprintf("version %d", s.Version)
+	if s.Deleted {
+		text += " (deleted)"
+	}
+	return text + ", " + s.Updated.Format(time.RFC3339)
+}
