@@ -139,6 +139,9 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	defer b.Close()
 
 	chosen, err := b.Select(ctx, b.query)
+	if copies, ok := errors.AsType[*offsite.CopiesError](err); ok {
+		return nil, answerf("Error choosing a snapshot: %s", describeCopies(c, err.Error(), copies.Choices))
+	}
 	if err != nil {
 		return nil, b.describeError("Error choosing a snapshot", err)
 	}

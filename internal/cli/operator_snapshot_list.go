@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"path"
@@ -64,7 +65,8 @@ type snapshotList struct {
 	Selected   string           `json:"selected"`          // URL that a restore would use; empty if it would fail
 	Problem    string           `json:"problem"`           // why a restore would fail
 
-	chosen offsite.Snapshot
+	chosen  offsite.Snapshot
+	choices []offsite.Snapshot // if a restore must choose between copies of the cluster
 }
 
 type listedSnapshot struct {
@@ -85,6 +87,9 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 		list.Selected, list.chosen = chosen.URL, chosen
 	case isSelectionError(err):
 		list.Problem = err.Error()
+		if copies, ok := errors.AsType[*offsite.CopiesError](err); ok {
+			list.choices = copies.Choices
+		}
 	default:
 		return nil, err
 	}
@@ -127,8 +132,13 @@ func printSnapshots(c *call, list *snapshotList) error {
 	if err := c.print(list, list.table); err != nil {
 		return err
 	}
+
+	problem := printable(list.Problem)
+	if list.choices != nil {
+		problem = describeCopies(c, list.Problem, list.choices)
+	}
 	if len(list.Snapshots) == 0 && list.Selected == "" {
-		return answerf("No snapshot to restore: %s", printable(list.Problem))
+		return answerf("No snapshot to restore: %s", problem)
 	}
 	if !c.isTable() {
 		return nil
@@ -150,7 +160,7 @@ func printSnapshots(c *call, list *snapshotList) error {
 	}
 	warnSkipped(c, list.chosen)
 	if list.Problem != "" {
-		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+printable(list.Problem))
+		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+problem)
 	}
 	return nil
 }

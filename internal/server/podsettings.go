@@ -53,9 +53,11 @@ type podSettings struct {
 	lastLogged   string
 }
 
+func chartWroteRestoreBlock() bool { return os.Getenv("VAULT_K8S_POD_CHECKSUM") != "" }
+
 // settingsCheck returns nil unless the chart has started this server with server.restore.
 func settingsCheck(c *Config, logger hclog.Logger) func(context.Context) restore.Change {
-	if os.Getenv("VAULT_K8S_POD_CHECKSUM") == "" {
+	if !chartWroteRestoreBlock() {
 		return nil
 	}
 

@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -48,6 +49,9 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 		return fmt.Errorf("%s: restore: url is missing: use a value such as s3://BUCKET/PREFIX", body.At)
 	}
 
+	if chartWroteRestoreBlock() {
+		s.HelmNamespace = os.Getenv("VAULT_K8S_NAMESPACE")
+	}
 	c.Restore = s
 	return nil
 }

@@ -33,6 +33,7 @@ const (
 
 // progress is the latest status of a node's restore block. It is safe for concurrent use.
 type progress struct {
+	source    *Source
 	founder   bool
 	logger    hclog.Logger
 	wake      chan struct{} // the bucket is no longer empty, or a seal has changed
@@ -46,8 +47,15 @@ type progress struct {
 	loggedAt   time.Time
 }
 
-func newProgress(founder bool, logger hclog.Logger) *progress {
-	return &progress{founder: founder, logger: logger, wake: make(chan struct{}, 1), selecting: member.NewLock(), reason: reasonChecking}
+func newProgress(source *Source, founder bool, logger hclog.Logger) *progress {
+	return &progress{
+		source:    source,
+		founder:   founder,
+		logger:    logger,
+		wake:      make(chan struct{}, 1),
+		selecting: member.NewLock(),
+		reason:    reasonChecking,
+	}
 }
 
 // recordSelection records the outcome of a selection.
@@ -95,7 +103,11 @@ func (p *progress) reportLocked(reason string, details error) {
 	logIsDue := reason != p.reason || time.Since(p.loggedAt) > logRepeat
 	if details != nil && logIsDue {
 		p.loggedAt = time.Now()
-		p.logger.Warn("cannot restore yet: "+reason, "error", details)
+		fields := []any{"error", details}
+		if copies, ok := errors.AsType[*offsite.CopiesError](details); ok {
+			fields = append(fields, "choices", p.source.describeChoices(copies.Choices))
+		}
+		p.logger.Warn("cannot restore yet: "+reason, fields...)
 	}
 	p.reason = reason
 }
@@ -116,13 +128,16 @@ func (p *progress) hasFailed() bool {
 // describeFailure returns a description of err that is safe for unauthenticated clients.
 func describeFailure(err error) string {
 	switch {
+	case errors.Is(err, offsite.ErrCopies):
+		return "the bucket has snapshots from at least two copies of the cluster, and you must choose one. " +
+			"Set " + urlSetting + " to the URL of its snapshot"
 	case errors.Is(err, offsite.ErrAmbiguous):
-		return "the bucket has snapshots of several clusters, or of several copies of one cluster: " +
-			"the restore block must specify which to restore"
+		return "the bucket has snapshots of several clusters, and you must choose one. " +
+			"Set the restore block's cluster_id (with Helm, server.restore.clusterId), or set " + urlSetting + " to a snapshot's URL"
 	case errors.Is(err, offsite.ErrNoMatch):
 		return "no snapshot in the bucket matches the restore block"
 	case isDamaged(err):
-		return "the snapshot is damaged"
+		return "the snapshot is damaged. To use another, set " + urlSetting + " to its URL"
 	case errors.Is(err, bucket.ErrUnavailable):
 		return "the bucket is unreachable"
 	}
@@ -171,8 +186,8 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 		if r.config.Joiner.PeerHasData() {
 			return engine.Invalidf("This server is waiting for the restore, but %s", r.config.Joiner.NextStep())
 		}
-		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, "+
-			"remove the restore block and restart the servers", waitingText(reason))
+		return engine.Invalidf("%s It accepts no upload or initialization, and restores only the snapshot that %s selects. %s",
+			waitingText(reason), urlSetting, r.config.Source.describeFreshStart())
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ type Restorer struct {
 
 // New returns the Restorer of a node that runs until ctx is canceled.
 func New(ctx context.Context, c Config) *Restorer {
-	return &Restorer{config: c, ctx: ctx, progress: newProgress(c.Founder, c.Logger)}
+	return &Restorer{config: c, ctx: ctx, progress: newProgress(c.Source, c.Founder, c.Logger)}
 }
 
 // Resume runs at startup, before the node opens its data.
@@ -167,7 +167,7 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 	if r.config.SelfInitializes { // otherwise a stranger could take over the cluster with their own snapshot
 		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, " +
 			"so it does not accept unauthenticated snapshot uploads. " +
-			"Specify the snapshot in a restore block, or remove the initialize blocks")
+			"Specify the snapshot in a restore block (with Helm, server.restore.url), or remove the initialize blocks")
 	}
 	return checkNoData(r.config.Joiner.Survey(ctx))
 }

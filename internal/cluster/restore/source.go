@@ -28,6 +28,8 @@ type Source struct {
 
 	Nodes int // how many nodes must report that they are empty, this one included; 0: all of retry_join
 
+	HelmNamespace string // the pod's namespace, if the chart wrote this block from server.restore
+
 	Getenv func(string) string // reads the AWS_* variables; nil: os.Getenv
 }
 

@@ -77,7 +77,7 @@ func (p *peer) wantWaiting(reason string) {
 	if status := p.awaitStatus(reason); !strings.Contains(status, `"initialized":false`) || strings.Contains(status, "s3://") || strings.Contains(status, "127.0.0.1") {
 		p.t.Errorf("the public status is %s", status)
 	}
-	advice := "remove the restore block"
+	advice := "server.restore.url"
 	if reason == "another node has data" {
 		advice = "unseal that cluster's nodes"
 	}

@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"flag"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/backup/offsite"
+)
+
+// describeCopies returns the refusal to choose between copies of a cluster.
+// For the commands that lead to a restore, it adds a command for each choice. They are comments, so that pasting all runs none.
+func describeCopies(c *call, refusal string, choices []offsite.Snapshot) string {
+	lines := strings.Split(refusal, "\n")
+	for i, line := range lines {
+		lines[i] = printable(line)
+	}
+	if name := c.words[len(c.words)-1]; name != "restore" && name != "list" {
+		return strings.Join(lines, "\n")
+	}
+
+	// Without these flags, the command could replace the data of another server.
+	kept := []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
+		"force", "tls-server-name", "tls-skip-verify"}
+	command := "vault operator raft snapshot restore"
+	c.flags.Visit(func(f *flag.Flag) {
+		if slices.Contains(kept, f.Name) {
+			command += " -" + f.Name + "=" + quote(f.Value.String())
+		}
+	})
+
+	lines = append(lines, "", "To choose, run one of these commands without its #:")
+	for _, s := range choices {
+		lines = append(lines, "#   "+command+" "+quote(printable(s.URL)))
+	}
+	lines = append(lines, "If the server waits in a restore block, set that block's url instead (with Helm, server.restore.url).")
+	return strings.Join(lines, "\n")
+}
