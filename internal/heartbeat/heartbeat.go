@@ -1,8 +1,8 @@
 // Package heartbeat pings a monitor while the doctor's report is ok, and sends the codes of lasting findings to a second URL.
 // The heartbeat's own findings never stop the pings.
 //
-// It stores nothing, because a write would trigger a backup, and storage may be what fails.
-// After a failover or a restart, the active node therefore counts from zero, and sends a lasting failure once more.
+// The cluster stores since when the reports are bad, so that changes of leadership cannot postpone a failure.
+// Nothing else depends on storage, which may be what fails. A new active node sends a lasting failure once more.
 package heartbeat
 
 import (
@@ -23,9 +23,9 @@ import (
 )
 
 const (
-	failureThreshold = 3 // bad reports in a row
 	reminderInterval = 24 * time.Hour
 	reportTimeout    = time.Minute
+	storageTimeout   = 5 * time.Second
 
 	// pollInterval is how soon a node notices that it is active, or that a URL has changed.
 	pollInterval = 10 * time.Second
@@ -35,6 +35,9 @@ const (
 type Node interface {
 	IsActive() bool
 	Report(ctx context.Context, cached bool) (doctor.Report, error)
+	// BadSince returns what any active node last passed to SetBadSince, or zero.
+	BadSince(context.Context) (time.Time, error)
+	SetBadSince(context.Context, time.Time) error
 }
 
 // Sender sends one node's heartbeats.
@@ -51,7 +54,9 @@ type Sender struct {
 type state struct {
 	delivery
 	lastBeat   time.Time
-	badReports int
+	badSince   time.Time // of the first of the consecutive bad reports, on any node
+	failsAt    time.Time // when they become a failure; zero unless that is still ahead
+	isFailing  bool
 	notified   []problem // since notifiedAt
 	notifiedAt time.Time
 }
@@ -127,14 +132,28 @@ func (s *Sender) beatIfDue(ctx context.Context, node Node) (untilDue time.Durati
 		return interval
 	}
 
-	if time.Since(s.state.lastBeat) >= interval {
+	if s.state.untilDue(interval) <= 0 {
 		s.state.lastBeat = time.Now()
-		s.beat(ctx, node)
+		s.state.failsAt = time.Time{}
+		s.beat(ctx, node, interval)
 	}
-	return interval - time.Since(s.state.lastBeat)
+	return s.state.untilDue(interval)
 }
 
-func (s *Sender) beat(ctx context.Context, node Node) {
+// untilDue is less than the interval if a failure that began on another node is due earlier.
+func (s *state) untilDue(interval time.Duration) time.Duration {
+	if s.lastBeat.IsZero() {
+		return 0
+	}
+
+	wait := interval - time.Since(s.lastBeat)
+	if s.failsAt.IsZero() {
+		return wait
+	}
+	return min(wait, time.Until(s.failsAt))
+}
+
+func (s *Sender) beat(ctx context.Context, node Node, interval time.Duration) {
 	problems := findProblems(ctx, node)
 	if ctx.Err() != nil || !node.IsActive() {
 		return
@@ -148,19 +167,34 @@ func (s *Sender) beat(ctx context.Context, node Node) {
 	}
 
 	if len(problems) == 0 {
-		s.state.badReports = 0
+		s.clearBadSince(ctx, node)
+		s.state.isFailing = false
 		s.state.notifiedAt = time.Time{}
 		s.state.failureErr = nil // only a false alarm could test that URL now
 		return
 	}
 
-	s.state.badReports++
-	if s.state.badReports == failureThreshold {
+	if !s.state.isFailing {
+		failsAt := s.recordBadSince(ctx, node).Add(gracePeriod(problems, interval))
+		if s.state.lastBeat.Before(failsAt) {
+			s.state.failsAt = failsAt
+			return
+		}
+
+		s.state.isFailing = true
 		s.logger.Warn("the cluster needs attention: run vault operator doctor", "findings", joinCodes(problems))
 	}
-	if s.state.badReports >= failureThreshold && s.state.targets.failure != "" {
-		s.notify(ctx, problems)
+	if s.state.targets.failure != "" {
+		s.notify(ctx, node, problems)
 	}
+}
+
+// gracePeriod is how long reports must be bad. Warnings get longer, because every rolling upgrade causes some.
+func gracePeriod(problems []problem, interval time.Duration) time.Duration {
+	if slices.ContainsFunc(problems, func(p problem) bool { return p.severity != doctor.Warning }) {
+		return interval
+	}
+	return 2 * interval
 }
 
 // findProblems returns none only if the report is ok.
@@ -198,7 +232,7 @@ func (s *Sender) ping(ctx context.Context) []problem {
 }
 
 // notify sends the problems, unless the monitor has received all of them recently. Each message may ring a phone.
-func (s *Sender) notify(ctx context.Context, problems []problem) {
+func (s *Sender) notify(ctx context.Context, node Node, problems []problem) {
 	if time.Since(s.state.notifiedAt) >= reminderInterval {
 		s.state.notified = nil
 		s.state.notifiedAt = time.Now()
@@ -216,6 +250,7 @@ func (s *Sender) notify(ctx context.Context, problems []problem) {
 	}
 
 	s.state.notified = append(s.state.notified, problems...)
+	s.storeBadSince(ctx, node, s.state.lastBeat) // so that frequent elections repeat the message at most once in each grace period
 }
 
 // recordOutcome stores err in last, and logs only a change.

@@ -34,6 +34,7 @@ type conditions struct {
 	standby     bool
 	reportHangs bool
 	hangingURL  string
+	storageErr  error
 }
 
 func finding(severity doctor.Status, codes ...string) (c conditions) {
@@ -53,6 +54,7 @@ type simulation struct {
 	mu       sync.Mutex
 	now      conditions
 	received []string
+	badSince time.Time
 }
 
 func simulate(t *testing.T, config Config, f func(*simulation)) {
@@ -96,6 +98,21 @@ func (s *simulation) Report(ctx context.Context, cached bool) (doctor.Report, er
 		c.status = doctor.OK
 	}
 	return doctor.Report{Status: c.status, Checks: []doctor.Check{{Findings: c.findings}}}, nil
+}
+
+func (s *simulation) BadSince(context.Context) (time.Time, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.badSince, s.now.storageErr
+}
+
+func (s *simulation) SetBadSince(_ context.Context, since time.Time) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.now.storageErr == nil {
+		s.badSince = since
+	}
+	return s.now.storageErr
 }
 
 func (s *simulation) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -200,8 +217,43 @@ func TestOnlyTheActiveNodeSends(t *testing.T) {
 		s.expect(conditions{}, 1, "ping")
 		s.expect(finding(doctor.Critical, "a"), 3, "a")
 		s.expect(conditions{standby: true}, 1)
-		s.expect(finding(doctor.Critical, "a"), 2)
-		s.expect(finding(doctor.Critical, "a"), 1, "a")
+		s.expect(finding(doctor.Critical, "a"), 3, "a")
+	})
+}
+
+func TestCriticalFindingNeedsTwoBadReports(t *testing.T) {
+	for _, storageErr := range []error{nil, io.ErrClosedPipe} {
+		simulate(t, bothURLs, func(s *simulation) {
+			bad := finding(doctor.Critical, "a")
+			bad.storageErr = storageErr
+			s.expect(bad, 1)
+			s.expect(bad, 1, "a")
+		})
+	}
+}
+
+// A standby forgets all that it knew, so it acts like another node.
+func TestElectionsNeitherPostponeNorMultiplyAFailure(t *testing.T) {
+	simulate(t, bothURLs, func(s *simulation) {
+		s.start()
+		leadFor := func(minutes int) (messages int) {
+			for range minutes {
+				for _, c := range []conditions{finding(doctor.Warning, "a"), {standby: true}} {
+					s.mu.Lock()
+					s.now = c
+					s.mu.Unlock()
+					time.Sleep(30 * time.Second)
+				}
+			}
+
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			return len(slices.DeleteFunc(slices.Clone(s.received), func(m string) bool { return m == "ping" }))
+		}
+
+		if got := []int{leadFor(9), leadFor(3), leadFor(7)}; !slices.Equal(got, []int{0, 1, 1}) {
+			t.Errorf("messages after 9, 12 and 19 minutes: %v", got)
+		}
 	})
 }
 

@@ -20,6 +20,10 @@ type heartbeatNode struct{ *monitoredCluster }
 
 func (heartbeatNode) IsActive() bool { return true }
 
+func (heartbeatNode) BadSince(context.Context) (time.Time, error) { return time.Time{}, nil }
+
+func (heartbeatNode) SetBadSince(context.Context, time.Time) error { return nil }
+
 func (n heartbeatNode) Report(ctx context.Context, cached bool) (doctor.Report, error) {
 	var maxAge time.Duration
 	if cached {
