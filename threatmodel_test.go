@@ -129,6 +129,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/storage/seal/sealtest/sealtest.go": "a test's own keys",
 		"internal/storage/seal/tpm/pcr.go":           "values of PCRs",
 		"internal/storage/seal/tpm/primary.go":       "names of public keys",
+		"internal/backup/schedule/locations.go":      "a stored record with its update, in the background, where no client can time it",
 	}
 	goFiles(t, func(path string, file *ast.File) {
 		path = filepath.ToSlash(path)

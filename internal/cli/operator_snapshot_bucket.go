@@ -181,7 +181,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	if err != nil {
 		return nil, answerf("Error checking the download: %w", err)
 	}
-	return &snapshotSource{name: chosen.URL, file: file, size: size, seekable: true, downloaded: true}, nil
+	return &snapshotSource{name: chosen.URL, file: file, size: size, seekable: true, downloaded: true, dated: !chosen.Created.IsZero()}, nil
 }
 
 // checkDownload verifies and rewinds a file that was just written, and returns its size.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -9,8 +10,11 @@ import (
 	"net/http"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
 const snapshotRestoreHelp = `
@@ -91,6 +95,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	if source.downloaded { // a restore from a file prints nothing on stdout, as in Vault
 		c.success("Restored %s\n", printable(source.name))
 	}
+	printSnapshotAge(c, source)
 
 	status, err := fetchStatus(ctx, client)
 	for _, warning := range warnings {
@@ -108,6 +113,14 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 			"Tokens were restored from the snapshot too: log in again if your token is newer than the snapshot.")
 	}
 	return nil
+}
+
+func printSnapshotAge(c *call, source *snapshotSource) {
+	meta, _, err := snapshot.State(bytes.NewReader(source.head))
+	if err != nil || source.dated { // Vault's snapshots have another format
+		return
+	}
+	fmt.Fprintf(c.Stderr, "The restored snapshot was taken at %s, %s ago.\n", formatTime(meta.Created), formatAge(time.Since(meta.Created)))
 }
 
 // stepsAfterRestore explains how to unseal a server after a restore.
@@ -161,6 +174,9 @@ func postSnapshot(
 	//lint:ignore SA1019 the client's own restore drops the warnings, and cannot follow a redirect
 	resp, err = client.RawRequestWithContext(ctx, req)
 	body.progress.stop()
+	if head := body.head.Load(); head != nil {
+		source.head = *head
+	}
 	return resp, body.complete.Load(), err
 }
 
@@ -215,10 +231,25 @@ type uploadBody struct {
 	from     io.ReadSeeker
 	progress *transferProgress
 	complete atomic.Bool
+	head     atomic.Pointer[[]byte]
+}
+
+// recordHead keeps enough of the snapshot to read its metadata.
+func (u *uploadBody) recordHead(p []byte) {
+	const enough = 64 << 10
+
+	var head []byte
+	if stored := u.head.Load(); stored != nil {
+		head = *stored
+	}
+	if len(head) < enough {
+		u.head.Store(new(append(head, p...)))
+	}
 }
 
 func (u *uploadBody) Read(p []byte) (int, error) {
 	n, err := u.from.Read(p)
+	u.recordHead(p[:n])
 	_, _ = u.progress.Write(p[:n])
 	if err == io.EOF {
 		u.complete.Store(true)
@@ -230,6 +261,7 @@ func (u *uploadBody) Read(p []byte) (int, error) {
 // Seek ignores its arguments and rewinds to the start.
 func (u *uploadBody) Seek(int64, int) (int64, error) {
 	u.complete.Store(false)
+	u.head.Store(nil)
 	u.progress.restart()
 	return u.from.Seek(0, io.SeekStart)
 }

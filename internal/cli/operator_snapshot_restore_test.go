@@ -52,7 +52,7 @@ func TestSnapshotUpload(t *testing.T) {
 			t.Errorf("%s: %d uploads, %+v", name, n, got)
 		}
 	}
-	expect("redirect", restoreTo(t, standby, file), 0, 1, "")
+	expect("redirect", restoreTo(t, standby, file), 0, 1, "was taken at")
 	expect("redirects are off", restoreTo(t, standby, "-disable-redirects", file), 2, 0, "nothing was restored")
 	expect("no response", restoreTo(t, func(w http.ResponseWriter, r *http.Request) {
 		receive(httptest.NewRecorder(), r)
@@ -63,7 +63,7 @@ func TestSnapshotUpload(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() { _ = os.WriteFile(fifo, good, 0o600) }()
-	expect("pipe", restoreTo(t, receive, fifo), 0, 1, "")
+	expect("pipe", restoreTo(t, receive, fifo), 0, 1, "was taken at")
 
 	t.Setenv("VAULT_CLIENT_TIMEOUT", "1ns")
 	expect("the client's timeout does not apply", restoreTo(t, receive, file), 0, 1, "")

@@ -21,6 +21,8 @@ type snapshotSource struct {
 	size       int64 // 0 for a pipe
 	seekable   bool
 	downloaded bool
+	dated      bool   // its age has been printed
+	head       []byte // the first bytes that were uploaded, because a pipe cannot be read again
 }
 
 // Close also frees the disk space of a download.

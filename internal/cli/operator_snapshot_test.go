@@ -181,7 +181,7 @@ func TestSnapshotRestore(t *testing.T) {
 	}
 	server := serve(t, map[string]answer{"POST sys/storage/raft/snapshot": noContent, "POST sys/storage/raft/snapshot-force": noContent,
 		"GET sys/seal-status": ok(`{"sealed":false}`)})
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", file); got != (result{}) {
+	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", file); got.code != 0 || got.stdout != "" {
 		t.Errorf("%+v", got)
 	}
 	if seen := server.lines(); len(seen) != 2 || !strings.HasPrefix(seen[0], "POST sys/storage/raft/snapshot \x1f\x8b") {

@@ -15,6 +15,9 @@ type Facts struct {
 	Keys      Keys
 	Schedules []Schedule
 
+	LastRestore       Restore
+	UnmarkedLocations []UnmarkedLocation
+
 	KubernetesService netip.Addr // the cluster IP of the Kubernetes API, or zero
 
 	ClockOffset time.Duration // see clock.Record
@@ -198,10 +201,11 @@ func (f Facts) evaluate() Report {
 			evaluate(r.Check(id))
 		}
 	}
+	f.checkOutdatedData(r.Check(Backup))
 	f.checkHeartbeat(r.Check(Resources))
 
 	r.accept(f.AcceptedWarnings)
-	return r.summarize()
+	return r.summarize().WithRestore(f.LastRestore)
 }
 
 // requireLocalFacts returns the members that have sent their Local, and adds a finding for each of the others.

@@ -38,11 +38,14 @@ and ranges of five minutes bridge a failover. A failed scrape or a deleted pod h
         unless on () last_over_time(vault_doctor_findings{ {{- .pods }},code="node_unreachable"}[5m]),
         "code", "node_sealed", "", ""),
       "severity", "warning", "", "")
-# The codes that have lasted 15 minutes. With "for", an alert would resolve and wait again when its finding becomes critical.
+# The codes that have lasted 15 minutes, or 8 for a lost backup. With "for", an alert would resolve and wait again when its finding becomes critical.
 - record: strongroom:findings:lasting
   expr: |-
     strongroom:findings:recent{ {{- $own }}}
     and on (code) count_over_time((max by (code) (strongroom:findings:recent{ {{- $own }}}))[16m:1m]) >= 15
+    {{- /* A lost backup can take five minutes to show in the report, and the owner must hear of it within 15. */}}
+    or strongroom:findings:recent{ {{- $own }},code="backup_unrestorable"}
+    and on (code) count_over_time((max by (code) (strongroom:findings:recent{ {{- $own }}}))[9m:1m]) >= 8
 - alert: StrongroomNoLeader
   expr: absent(vault_core_active{ {{- .pods }}} == 1 or vault_doctor_status{ {{- .pods }}})
   for: 3m

@@ -23,6 +23,7 @@ type Listing struct {
 	Foreign    []Snapshot // .snap objects with other names, in no order
 
 	hasSubdirectories bool
+	markers           []marker
 }
 
 // Own returns the valid snapshots that w owns and has not deleted, newest first.
@@ -97,8 +98,11 @@ func (c *Catalog) buildListing(entries []bucket.Object) (l Listing) {
 		s, ours := parseKey(key)
 		s.URL = c.store.URL(key)
 		s.storedAt = object.Modified
+		m, isMarker := parseMarker(object.Key)
 
 		switch {
+		case isMarker && object.Version == "": // a deleted marker was cleared
+			l.markers = append(l.markers, m)
 		case ours && isReceipt:
 			s.receiptVersion = object.Version
 			receipts[key] = s

@@ -28,7 +28,7 @@ func (q Query) matches(s Snapshot) bool {
 }
 
 // Select returns the snapshot to restore, with its receipt. It never guesses, and never skips a damaged snapshot:
-// see [ErrEmpty], [ErrNoMatch], [ErrAmbiguous] and [ErrDamaged].
+// see [ErrEmpty], [ErrNoMatch], [ErrMoved], [ErrAmbiguous] and [ErrDamaged].
 // If the catalog's prefix names one snapshot, Select returns that one, with or without a receipt.
 func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if c.exact {
@@ -39,7 +39,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
-	s, err := l.choose(ctx, c, q)
+	s, err := l.chooseUnlessMoved(ctx, c, q)
 	isForbiddenVersion := s.Deleted() && errors.Is(err, bucket.ErrPermission)
 	if !isForbiddenVersion {
 		return s, err
@@ -52,7 +52,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 			"grant s3:GetObjectVersion, or remove the delete markers", s.URL)
 	}
 
-	live, err := l.choose(ctx, c, q)
+	live, err := l.chooseUnlessMoved(ctx, c, q)
 	live.Skipped = s.URL
 	return live, err
 }

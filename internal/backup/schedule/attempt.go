@@ -158,6 +158,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 		return upload.Size, err
 	}
 
+	a.unmark(ctx, stored)
 	a.listing.Snapshots = slices.Insert(a.listing.Snapshots, 0, stored)
 	return upload.Size, nil
 }

@@ -37,7 +37,7 @@ const (
 // Rehearsal says whether a restore from a plan's bucket would work.
 type Rehearsal struct {
 	At           time.Time // of the last download
-	Listed       time.Time // of the last selection
+	Listed       time.Time // of the last selection, or of the listing that confirmed it
 	Err          error
 	RestoreBlock error // why the restore block would not restore the plan's newest snapshot
 }
@@ -83,7 +83,7 @@ type outcome struct {
 }
 
 // Rehearse checks that a restore would choose the plan's newest snapshot, and adds the result of the last download.
-// It reuses a selection up to maxAge old, unless there is a reason to doubt it.
+// It reuses a selection up to maxAge old, unless there is a reason to doubt it. See also listEvery.
 // A maxAge of 0 also repeats the download, within rehearsalRate.
 func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Duration) Rehearsal {
 	w := s.worker(name)
@@ -122,7 +122,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, name string, maxAge time.Durat
 	if last == nil || last.status.SealVersion != sealVersion || time.Since(last.At) > maxDownloadAge {
 		return Rehearsal{Err: ErrRehearsing}
 	}
-	return Rehearsal{At: last.At, Listed: selected.At, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownloadErr)}
+	return Rehearsal{At: last.At, Listed: selected.Listed, Err: last.Err, RestoreBlock: cmp.Or(selected.RestoreBlock, last.blockDownloadErr)}
 }
 
 // request asks run for a download, and waits for it for at most rehearsalWait.
@@ -385,6 +385,9 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 	s, err := requireNewest(catalog.Select(ctx, query))
 	if (Rehearsal{Err: err}).Unrestorable() && len(t.status.Bucket.Rivals) == 0 {
 		r.worker.forkSuspected.Store(true)
+	}
+	if errors.Is(err, offsite.ErrMoved) {
+		r.worker.markerSeen.Store(true)
 	}
 	return s, err
 }

@@ -124,8 +124,8 @@ func TestRequestsOfAnIdleDay(t *testing.T) {
 		r, requests := c.poll(day)
 		t.Logf("%d requests", requests)
 
-		// The manual promises 500. The rest is for the receipts of earlier installations.
-		if requests >= 400 || c.count()-taken != 24 {
+		// The manual promises 800. The rest is for the receipts of earlier installations.
+		if requests >= 700 || c.count()-taken != 24 {
 			t.Errorf("%d requests for %d snapshots", requests, c.count()-taken)
 		}
 		if r.Err != nil || r.RestoreBlock != nil || time.Since(r.At) > time.Hour {
@@ -157,7 +157,7 @@ func TestRequestsWhileFailing(t *testing.T) {
 
 				r, requests := c.poll(time.Hour)
 				t.Logf("%d requests a day", requests)
-				if requests >= 500 {
+				if requests >= 800 {
 					t.Error("too many requests")
 				}
 				if r.Err == nil && r.RestoreBlock == nil && c.report(t).Problem() == "" {

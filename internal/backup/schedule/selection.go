@@ -7,6 +7,10 @@ import (
 	"time"
 )
 
+// listEvery is how often one listing confirms a good selection. It is below the heartbeat's default interval,
+// so an emptied bucket shows in the second heartbeat at the latest, even if a scrape has just caused a listing.
+const listEvery = 4*time.Minute + 30*time.Second
+
 var errSelecting = errors.New("the bucket has not responded yet")
 
 // selector runs one selection at a time. A selection outlives its caller, whose cancellation says nothing about the bucket.
@@ -54,11 +58,15 @@ func (s *selector) stop() {
 func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Duration) *outcome {
 	for {
 		last := r.selected.Load()
+		refresh := r.selectAgain
 		if last != nil && !last.stale(st, maxAge) {
-			return last
+			if last.Err != nil || time.Since(last.Listed) < listEvery {
+				return last
+			}
+			refresh = r.confirmSelection
 		}
 
-		done, started := r.selector.start(ctx, r.selectAgain)
+		done, started := r.selector.start(ctx, refresh)
 		select {
 		case <-done:
 			if started { // another caller's selection may already be stale, so the loop checks it
@@ -73,8 +81,40 @@ func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Durati
 	}
 }
 
+// confirmSelection selects again only if the newest snapshot is gone, because a selection takes at least three requests.
+func (r *rehearser) confirmSelection(ctx context.Context) {
+	confirmed := *r.selected.Load()
+	confirmed.Listed = time.Now()
+
+	if confirmed.Err == nil && r.listsNewest(ctx) {
+		r.selected.Store(&confirmed)
+		return
+	}
+	r.selectAgain(ctx)
+}
+
+// listsNewest is false after any error.
+func (r *rehearser) listsNewest(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+
+	st, err := r.status(ctx)
+	if err != nil {
+		return false
+	}
+	catalog, err := r.worker.plan.openObserved(r.worker.peers.add)
+	if err != nil {
+		return false
+	}
+	defer catalog.Close()
+
+	listing, err := catalog.List(ctx)
+	return err == nil && listing.Offers(st.LastURL, st.LastSize)
+}
+
 func (r *rehearser) selectAgain(ctx context.Context) {
 	next := r.fetchSnapshot(ctx, false)
+	next.Listed = next.At
 	if last := r.selected.Load(); last != nil && last.failed() {
 		next.continueFailure(last)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/heartbeat"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -47,6 +48,20 @@ func TestFailedRivalCheckIsReported(t *testing.T) {
 		}
 		if peers := c.scheduler.Peers("local"); len(peers) != 1 || !peers[0].IsLoopback() {
 			t.Errorf("after a failure, the bucket's addresses are %v", peers)
+		}
+	})
+}
+
+func TestEmptiedBucketIsNoticedBeforeTheNextHeartbeat(t *testing.T) {
+	monitored(t, func(t *testing.T, c *monitoredCluster) {
+		c.scheduler.Rehearse(t.Context(), "local", 0)
+		for _, key := range c.bucket.Keys() {
+			c.bucket.DeleteObject(key)
+		}
+
+		time.Sleep(heartbeat.DefaultInterval - 30*time.Second)
+		if r := c.scheduler.Rehearse(t.Context(), "local", MonitorMaxAge); !r.Unrestorable() {
+			t.Errorf("%+v", r)
 		}
 	})
 }

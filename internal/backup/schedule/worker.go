@@ -34,6 +34,7 @@ type worker struct {
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
 	forkSuspected atomic.Bool // makes a listing due
+	markerSeen    atomic.Bool // makes a snapshot due, which clears the marker that a clone has left
 }
 
 // sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
@@ -109,6 +110,10 @@ func (w *worker) tick(ctx context.Context) error {
 		st.Due = true
 	}
 
+	if w.markerSeen.Swap(false) && st.ConsecutiveErrors == 0 {
+		st.Due = true
+	}
+
 	next := w.plan.next(w.throttle.waiveDebt(st, now), changed, now)
 	if isPaused := next.IsZero(); !isPaused && !now.Before(next) {
 		return w.snapshot(ctx, st, now)
@@ -167,6 +172,10 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 			st.Reach = cmp.Or(reach, st.Reach)
 			st.fail(end, attemptCost, failure.Error())
 		})
+	}
+
+	if err := w.recordLocation(ctx, url); err != nil {
+		return err
 	}
 
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.

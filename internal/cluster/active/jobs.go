@@ -49,6 +49,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 // startExternalJobs starts the backups, the engines' background tasks and the plugins.
 func (s *Session) startExternalJobs(ctx context.Context, c Config) {
 	s.schedules.Start(ctx, &s.done) // first, so that it sees the writes of the other jobs
+	s.done.Go(func() { s.schedules.MarkMoves(ctx) })
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
 		jobs := map[string]lease.Job{"run the engines' background tasks": c.ifClockChecked(workers.Sweep)}

@@ -171,7 +171,7 @@ func (c *Collector) get(ctx context.Context, since time.Time, maxAge time.Durati
 // It returns storage.ErrNotLeader unless this node is active.
 func (c *Collector) Report(ctx context.Context, cached bool) (doctor.Report, error) {
 	if c.Trial {
-		return doctor.ForTrial(time.Now()), nil
+		return c.trialReport(ctx), nil
 	}
 	if c.Dev {
 		return doctor.ForDevelopment(time.Now()), nil

@@ -44,9 +44,13 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	f.FailingRotations = stuck.FailingRotations
 	checks.Wait()
 
+	var movesErr, restoreErr error
+	f.UnmarkedLocations, movesErr = s.UnmarkedLocations(ctx)
+	f.LastRestore, restoreErr = loadLastRestore(ctx, m)
+
 	f.Errors = map[string]error{
 		doctor.Power:     keysErr,
-		doctor.Backup:    cmp.Or(keysErr, schedulesErr),
+		doctor.Backup:    cmp.Or(keysErr, schedulesErr, movesErr, restoreErr),
 		doctor.Access:    cmp.Or(keysErr, policiesErr, ceremoniesErr),
 		doctor.Resources: cmp.Or(stuckErr, failingErr, quotasErr),
 	}

@@ -155,7 +155,7 @@ func (p *Pending) resume() error {
 }
 
 func (p *Pending) log(message string, r *record) {
-	p.logger.Warn(message, "id", r.ID, "created", r.Created.Format(time.RFC3339),
+	p.logger.Warn(message, "id", r.ID, "created", r.Created.Format(time.RFC3339), "age", time.Since(r.Created).Round(time.Second),
 		"cluster_name", r.ClusterName, "cluster_id", r.ClusterID, "source", r.Source)
 }
 

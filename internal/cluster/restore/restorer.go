@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -221,6 +222,9 @@ func (r *Restorer) installSnapshot(ctx context.Context, a *archive, source strin
 	// From here on the restore finishes, even if the client disconnects.
 	err = c.Node.CreateCluster(r.ctx, a.state, func(m *member.Member) error {
 		if err := r.checkSeal(r.ctx, m, rec); err != nil {
+			return err
+		}
+		if err := schedule.RecordLastRestore(r.ctx, m.Store, a.Meta.Created); err != nil {
 			return err
 		}
 		return a.inheritChanges(r.ctx, m.Store)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/backup/changes"
+	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/request/sys"
@@ -145,8 +146,13 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		if err := m.Store.Restore(ctx, open, keepsOwnRecord); err != nil {
 			return err
 		}
+
+		// The restore has succeeded, whatever follows.
 		if err := changes.Inherit(ctx, m.Store, restoredChanges); err != nil {
 			s.logger.Warn("cannot record the restored snapshot's changes, so the doctor may ask which history to keep", "error", err)
+		}
+		if err := schedule.RecordLastRestore(ctx, m.Store, snap.Meta.Created); err != nil {
+			s.logger.Warn("cannot record the snapshot's age for the doctor", "error", err)
 		}
 		return nil
 	})
@@ -154,7 +160,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		return "", fmt.Errorf("node: restore: %w", err)
 	}
 
-	s.logger.Warn("a snapshot was restored", "id", snap.Meta.ID, "sealed", foreign)
+	s.logger.Warn("a snapshot was restored", "id", snap.Meta.ID, "age", time.Since(snap.Meta.Created).Round(time.Second), "sealed", foreign)
 	if foreign { // released CLIs match the first words
 		warning = "The restore has replaced the cluster's seals and keys, and has sealed every node. " +
 			"From now on, the cluster and its new backups need " + snap.describeKeys() + "."

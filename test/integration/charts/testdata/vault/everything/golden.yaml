@@ -1046,11 +1046,13 @@ spec:
                 unless on () last_over_time(vault_doctor_findings{namespace="vault",pod=~"vault-[0-9]+",code="node_unreachable"}[5m]),
                 "code", "node_sealed", "", ""),
               "severity", "warning", "", "")
-        # The codes that have lasted 15 minutes. With "for", an alert would resolve and wait again when its finding becomes critical.
+        # The codes that have lasted 15 minutes, or 8 for a lost backup. With "for", an alert would resolve and wait again when its finding becomes critical.
         - record: strongroom:findings:lasting
           expr: |-
             strongroom:findings:recent{namespace="vault",statefulset="vault"}
             and on (code) count_over_time((max by (code) (strongroom:findings:recent{namespace="vault",statefulset="vault"}))[16m:1m]) >= 15
+            or strongroom:findings:recent{namespace="vault",statefulset="vault",code="backup_unrestorable"}
+            and on (code) count_over_time((max by (code) (strongroom:findings:recent{namespace="vault",statefulset="vault"}))[9m:1m]) >= 8
         - alert: StrongroomNoLeader
           expr: absent(vault_core_active{namespace="vault",pod=~"vault-[0-9]+"} == 1 or vault_doctor_status{namespace="vault",pod=~"vault-[0-9]+"})
           for: 3m

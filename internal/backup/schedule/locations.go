@@ -1,0 +1,144 @@
+package schedule
+
+import (
+	"context"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// locationsKey lists where this cluster has stored snapshots, oldest first. It outlives a move or deletion of a plan.
+const locationsKey = keyPrefix + "locations"
+
+// storedLocation is a prefix or directory in which a plan has stored snapshots.
+type storedLocation struct {
+	Schedule   string `json:"schedule"`
+	PathPrefix string `json:"path_prefix"`
+	// S3 includes the endpoint, region and CA from the environment, which may change. It never has the environment's credentials.
+	S3    *S3    `json:"s3,omitempty"`
+	First string `json:"first"` // the URL of a snapshot that precedes the installation's later ones there
+
+	Left  time.Time `json:"left,omitzero"`   // when the plan was deleted, or had a snapshot elsewhere
+	Error string    `json:"error,omitempty"` // why it has no marker yet
+}
+
+// locationOf returns where p stores its snapshots now.
+func locationOf(name string, p Plan) storedLocation {
+	l := storedLocation{Schedule: name, PathPrefix: p.PathPrefix}
+	if p.S3 == nil {
+		return l
+	}
+
+	c, _ := p.bucketConfig() // the error is about the CA file
+	l.S3 = new(*p.S3)
+	l.S3.Endpoint = c.Endpoint
+	l.S3.Region = c.Region
+	l.S3.CACertificate = c.CACert
+	return l
+}
+
+// bucketConfig ignores the endpoint in today's environment.
+func (l storedLocation) bucketConfig() bucket.Config {
+	c, _ := Plan{PathPrefix: l.PathPrefix, S3: l.S3}.bucketConfig()
+	c.Endpoint = l.S3.Endpoint
+	c.Region = l.S3.Region
+	return c
+}
+
+func (l storedLocation) openCatalog() (*offsite.Catalog, error) {
+	if l.S3 == nil {
+		return offsite.OpenDirectory(l.PathPrefix), nil
+	}
+	return offsite.Open(l.bucketConfig())
+}
+
+func (l storedLocation) url() string {
+	if l.S3 == nil {
+		return offsite.FileScheme + l.PathPrefix
+	}
+	return "s3://" + path.Join(l.S3.Bucket, l.PathPrefix)
+}
+
+// address is "" for a directory.
+func (l storedLocation) address() string {
+	if l.S3 == nil {
+		return ""
+	}
+	return l.bucketConfig().Address()
+}
+
+func (l storedLocation) isSamePlace(other storedLocation) bool {
+	return l.url() == other.url() && strings.EqualFold(l.address(), other.address())
+}
+
+func (l storedLocation) isSameEntry(other storedLocation) bool {
+	return l.Schedule == other.Schedule && l.isSamePlace(other)
+}
+
+type locations []storedLocation
+
+// loadLocations discards a list that came from a restore: this cluster has stored nothing there, and the original may still do so.
+func loadLocations(ctx context.Context, tx *storage.Tx) (all locations, err error) {
+	restored, err := isRestored(ctx, tx, locationsKey)
+	if err != nil || restored {
+		return nil, err
+	}
+
+	_, err = storage.GetJSON(ctx, tx, locationsKey, &all)
+	return all, err
+}
+
+// updateLocations writes the list only if change alters it.
+func updateLocations(ctx context.Context, store storage.Store, change func(*storage.Tx, locations) (locations, error)) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
+		stored, err := loadLocations(ctx, tx)
+		if err != nil {
+			return err
+		}
+		all, err := change(tx, slices.Clone(stored))
+		if err != nil || reflect.DeepEqual(all, stored) {
+			return err
+		}
+
+		tx.MarkRoutine()
+		return storage.PutJSON(tx, locationsKey, all)
+	})
+}
+
+// lastOf returns the index of the named plan's latest location, or -1.
+func (all locations) lastOf(name string) int {
+	for i, l := range slices.Backward(all) {
+		if l.Schedule == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// with returns the list after the named plan has stored the snapshot at url.
+func (all locations) with(name string, p Plan, url string) locations {
+	l := locationOf(name, p)
+	l.First = url
+
+	if i := all.lastOf(name); i >= 0 && all[i].isSamePlace(l) {
+		if offsite.Continues(url, all[i].First) {
+			l.First = all[i].First
+		}
+		all[i] = l
+		return all
+	}
+	return append(slices.DeleteFunc(all, l.isSameEntry), l)
+}
+
+// recordLocation records that the plan has stored the snapshot at url.
+func (w *worker) recordLocation(ctx context.Context, url string) error {
+	return updateLocations(ctx, w.Store, func(_ *storage.Tx, all locations) (locations, error) {
+		return all.with(w.name, w.plan, url), nil
+	})
+}
