@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -18,18 +19,18 @@ func warrantsSnapshot(b storage.Batch) bool {
 	if b.Routine {
 		return false
 	}
-	return slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
+	return slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !IsRoutine(w.Key) })
 }
 
-// isRoutine reports whether key belongs to tokens, leases, logins in progress, counters or the cluster's own bookkeeping.
-func isRoutine(key string) bool {
+// IsRoutine reports whether key belongs to tokens, leases, logins in progress, counters or the cluster's own bookkeeping.
+func IsRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
 		switch key {
-		case "core/key-usage", "core/leader", anchorKey, writerKey:
+		case "core/key-usage", "core/leader", anchorKey, writerKey, locationsKey, lastRestoreKey:
 			return true
 		}
-		return hasAnyPrefix(key,
+		return changes.IsRecord(key) || hasAnyPrefix(key,
 			"lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/", "core/cluster-", "core/versions/")
 	}
 

@@ -179,9 +179,10 @@ func TestCachedRehearsalNoticesALoss(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			monitored(t, func(t *testing.T, c *monitoredCluster) {
-				c.bucket.DeleteObject(c.newestKey())
+				lost := c.newestKey()
+				c.bucket.DeleteObject(lost)
 				trigger(c)
-				if r, _ := c.poll(15 * time.Second); !r.Unrestorable() {
+				if r, _ := c.poll(15 * time.Second); !r.Unrestorable() && c.newestKey() == lost {
 					t.Errorf("after the loss: %+v", r)
 				}
 
@@ -193,6 +194,17 @@ func TestCachedRehearsalNoticesALoss(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestIdlePlanReplacesALostSnapshot(t *testing.T) {
+	monitored(t, func(t *testing.T, c *monitoredCluster) {
+		lost := c.newestKey()
+		c.bucket.DeleteObject(lost)
+
+		if r, _ := c.poll(10 * time.Minute); r.Err != nil || c.newestKey() == lost {
+			t.Errorf("the newest snapshot is %s: %+v", c.newestKey(), r)
+		}
+	})
 }
 
 func TestChangeShortensTheWaitAfterALastingFailure(t *testing.T) {
