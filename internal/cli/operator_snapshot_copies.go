@@ -6,17 +6,15 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/doctor"
 )
 
 // describeCopies returns the refusal to choose between copies of a cluster.
 // For the commands that lead to a restore, it adds a command for each choice. They are comments, so that pasting all runs none.
 func describeCopies(c *call, refusal string, choices []offsite.Snapshot) string {
-	lines := strings.Split(refusal, "\n")
-	for i, line := range lines {
-		lines[i] = printable(line)
-	}
+	lines := []string{printable(refusal)}
 	if name := c.words[len(c.words)-1]; name != "restore" && name != "list" {
-		return strings.Join(lines, "\n")
+		return lines[0]
 	}
 
 	// Without these flags, the command could replace the data of another server.
@@ -29,7 +27,8 @@ func describeCopies(c *call, refusal string, choices []offsite.Snapshot) string 
 		}
 	})
 
-	lines = append(lines, "", "To choose, run one of these commands without its #:")
+	lines = append(lines, "", "To list the secrets that differ:", "#   "+doctor.DiffCommand(choices[0].URL, choices[1].URL))
+	lines = append(lines, "To choose, run one of these commands without its #:")
 	for _, s := range choices {
 		lines = append(lines, "#   "+command+" "+quote(printable(s.URL)))
 	}

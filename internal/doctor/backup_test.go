@@ -67,7 +67,7 @@ func TestOneFindingForEachBackupFault(t *testing.T) {
 		{"unknown backup_failing", "operator setup", Schedule{Taken: now, Failing: true, Rehearsal: refused}},
 		{"critical backup_stale", "operator setup", Schedule{Taken: now, Failing: true, Stale: true}},
 		{"critical backup_stale", "operator setup", Schedule{Failing: true, Stale: true}},
-		{"critical backup_unrestorable", "resume/", Schedule{Taken: now, Rehearsal: refused, Unrestorable: true, Copies: true}},
+		{"critical backup_unrestorable", "snapshot backup", Schedule{Taken: now, Rehearsal: refused, Unrestorable: true}},
 		{"critical backup_paused", "unused prefix", Schedule{Paused: true, Stale: true}},
 		{"critical backup_paused", "\n# Or share the prefix", Schedule{Paused: true, Taken: now, Failing: true}},
 		{"critical restore_misconfigured", "operator setup", Schedule{Taken: now, RestoreBlock: refused}},
@@ -124,17 +124,10 @@ func TestBrokenOnlySealIsOneFinding(t *testing.T) {
 	}
 }
 
-func TestCopiesFixIsComplete(t *testing.T) {
-	fix := Schedule{Name: "a", CopyURLs: []string{"s3://b/other copy.snap"}}.copiesFix()
-	if !strings.HasSuffix(fix, "\n# Or save a snapshot, and replace this cluster's data: vault operator raft snapshot restore 's3://b/other copy.snap'") {
-		t.Error(fix)
-	}
-}
-
 func TestNameCannotEndAComment(t *testing.T) {
 	const url = "s3://b/x\nreboot\n#.snap"
-	s := Schedule{Name: "a", CopyURLs: []string{url}, RivalURL: url}
-	if fixes := s.copiesFix() + s.rivalFix(); strings.Contains(fixes, "\nreboot") {
+	s := Schedule{Name: "a", Rivals: Rivals{URLs: []string{url}, OwnURL: url}}
+	if fixes := s.rivalFix(); strings.Contains(fixes, "\nreboot") {
 		t.Error(fixes)
 	}
 }

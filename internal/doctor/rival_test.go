@@ -1,25 +1,39 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestPastedFixLosesNoData(t *testing.T) {
-	const restore = "vault operator raft snapshot restore s3://backups/other.snap"
-	const resume = "vault write -f sys/storage/raft/snapshot-auto/resume/r2"
+func TestRivalFixLeavesTheChoiceToTheOwner(t *testing.T) {
+	const restore = "vault operator raft snapshot restore 's3://b/other copy.snap'"
+	const resume = "vault write -f sys/storage/raft/snapshot-auto/resume/other"
+	const diff = "vault operator raft snapshot diff s3://b/own.snap 's3://b/other copy.snap'"
 
-	for ahead, want := range map[bool]string{true: "vault operator raft snapshot load", false: resume} {
-		var c Check
-		s := Schedule{Name: "r2", Problem: "There is a rival", Rival: true, RivalURL: "s3://backups/other.snap", RivalAhead: ahead}
-		Facts{Now: time.Now()}.checkSchedule(&c, s, Critical)
-
-		fix := c.Findings[0].Fix
-		runsOneCommand := strings.Count(fix, "\n") == strings.Count(fix, "\n#")
-		offersBoth := strings.Contains(fix, restore) && strings.Contains(fix, resume)
-		if !strings.HasPrefix(fix, want) || !runsOneCommand || !offersBoth {
-			t.Errorf("the rival is ahead: %t, and the fix is %q", ahead, fix)
+	for _, ahead := range []bool{false, true} {
+		f := healthy(3) // its schedule has a good backup
+		rivals := Rivals{URLs: []string{"s3://b/other copy.snap"}, OwnURL: "s3://b/own.snap", Ahead: ahead, Problem: "there is a rival"}
+		f.Schedules = append(f.Schedules, Schedule{Name: "other", Taken: time.Now(), Rivals: rivals})
+		if got := backupCodes(f); got != "critical backup_failing" {
+			t.Fatalf("ahead: %t, and the findings are %q", ahead, got)
 		}
+
+		fix := Evaluate(f).Check(Backup).Findings[0].Fix
+		commands := slices.DeleteFunc(strings.Split(fix, "\n"), func(line string) bool { return strings.HasPrefix(line, "#") })
+		if !slices.Equal(commands, []string{diff}) || !strings.Contains(fix, restore) || strings.Contains(fix, resume) == ahead {
+			t.Errorf("ahead: %t, and the fix is:\n%s", ahead, fix)
+		}
+	}
+}
+
+func TestFailedUploadHidesNoRival(t *testing.T) {
+	f := healthy(3)
+	f.Schedules[0].Failing = true
+	f.Schedules[0].Rivals = Rivals{URLs: []string{"s3://b/other.snap"}}
+
+	if got := backupCodes(f); got != "critical backup_failing, warning backup_failing" {
+		t.Errorf("got %q", got)
 	}
 }

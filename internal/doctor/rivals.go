@@ -35,7 +35,7 @@ func (s Schedule) rivalFix() string {
 	for _, url := range r.URLs {
 		lines = append(lines, offerRestore(choose, url))
 		if r.OwnURL != "" {
-			comparisons = append(comparisons, "vault operator raft snapshot diff "+quoteURL(r.OwnURL)+" "+quoteURL(url))
+			comparisons = append(comparisons, DiffCommand(r.OwnURL, url))
 		}
 	}
 	if !r.Ahead {
@@ -47,4 +47,9 @@ func (s Schedule) rivalFix() string {
 	}
 	lines = append(lines, "# This lists the secrets that differ, and changes nothing:")
 	return strings.Join(append(lines, comparisons...), "\n")
+}
+
+// DiffCommand returns the command that lists the secrets in which two snapshots differ.
+func DiffCommand(a, b string) string {
+	return "vault operator raft snapshot diff " + quoteURL(a) + " " + quoteURL(b)
 }

@@ -25,6 +25,8 @@ func (s *Source) describeChoices(choices []offsite.Snapshot) string {
 		}
 		lines = append(lines, "#   "+command)
 	}
+
+	lines = append(lines, "To list the secrets that differ first:", "#   "+doctor.DiffCommand(choices[0].URL, choices[1].URL))
 	return strings.Join(append(lines, `After the restore, run "vault operator doctor" for the remaining steps.`), "\n")
 }
 

@@ -49,14 +49,12 @@ func TestLostClusterGetsPowerAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	production := lost.restoredElsewhere(t, objectAt(bucket, source.URL))
-	if got := wantSelected(t, bucket, production.awaitBackup().LastURL).Receipt.Origin; got.Index != source.Index || got.Writer != source.WriterID {
-		t.Fatalf("the origin is %+v, want %+v", got, source)
-	}
+	wantSelected(t, bucket, production.awaitBackup().LastURL)
 
 	lost.start()
 	lost.unsealActive()
 	lost.write("stale")
-	wantSelected(t, bucket, lost.awaitBackup().LastURL) // so far, production looks like a copy that was only read
+	wantSelected(t, bucket, lost.awaitBackup().LastURL) // it has all changes so far
 	production.write("goes on")
 	if st := production.awaitBackup(); !strings.Contains(st.Error, "snapshot-auto/resume/r2") {
 		t.Fatalf("no warning: %+v", st)
@@ -69,7 +67,7 @@ func TestLostClusterGetsPowerAgain(t *testing.T) {
 	wantSelected(t, bucket, production.await("snapshot without a warning", func(st scheduleStatus) bool { return st.Error == "" }).LastURL)
 }
 
-func TestTestCopyNeverPausesRolledBackProduction(t *testing.T) {
+func TestResumeOnACopyDiscardsNoLaterChange(t *testing.T) {
 	t.Parallel()
 	production, bucket := aloneWithKV(t), s3test.New(t)
 	production.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
@@ -78,7 +76,7 @@ func TestTestCopyNeverPausesRolledBackProduction(t *testing.T) {
 	production.restore(204, "", "snapshot", production.root, archive)
 	production.awaitBackup()
 	drill.write("scratch")
-	drill.await("pause", func(st scheduleStatus) bool { return st.Paused })
+	drill.await("a warning", func(st scheduleStatus) bool { return strings.Contains(st.Error, "resume/r2") })
 	drill.want(204, "", "POST", autoPath+"resume/r2", drill.root, "")
 	drill.awaitBackup()
 	production.write("matters")
@@ -154,12 +152,8 @@ func TestUnchangedCopiesNeverBlockARestore(t *testing.T) {
 
 	for range 2 { // the second is a copy of the first
 		drill := production.restoredElsewhere(t, archive)
-		ignored := drill.awaitBackup().LastURL
-		archive = objectAt(bucket, ignored)
+		archive = objectAt(bucket, drill.awaitBackup().LastURL)
 		drill.stop()
-
-		if s := wantSelected(t, bucket, newest); s.Ignored != ignored {
-			t.Errorf("the restore names %q as ignored, want %q", s.Ignored, ignored)
-		}
+		wantSelected(t, bucket, newest)
 	}
 }

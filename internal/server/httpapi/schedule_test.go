@@ -313,7 +313,7 @@ func TestRunningScheduleDoesNotMoveToAnotherClustersPrefix(t *testing.T) {
 	}
 }
 
-func TestRestoredCopyPauses(t *testing.T) {
+func TestRestoredCopyFallsBehind(t *testing.T) {
 	t.Parallel()
 	original, bucket := aloneWithKV(t), s3test.New(t)
 	original.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
@@ -336,20 +336,19 @@ func TestRestoredCopyPauses(t *testing.T) {
 	}
 
 	original.write("the original goes on")
-	original.awaitBackup()
-	st := drill.await("pause", func(st scheduleStatus) bool {
-		if st.Behind == 0 {
-			drill.write("drill")
-		}
-		return st.Paused
-	})
-	if !strings.Contains(st.Error, "snapshot-auto/resume/r2") || st.Behind == 0 {
-		t.Fatalf("%+v %+v", st, drill.list())
+	newest := original.awaitBackup().LastURL
+	if warning := drill.want(200, "is behind", "POST", autoPath+"run/r2", drill.root, ""); strings.Contains(warning, "resume") {
+		t.Errorf("a cluster that is behind must not be told to resume: %s", warning)
 	}
+	wantSelected(t, bucket, newest)
 	drill.want(200, `"healthy":false`, "GET", autoPath+"summary", drill.root, "")
-	drill.want(502, "paused", "POST", autoPath+"run/r2", drill.root, "")
+	original.want(200, `"healthy":true`, "GET", autoPath+"summary", original.root, "")
+
+	drill.write("drill")
+	drill.want(200, "snapshot-auto/resume/r2", "POST", autoPath+"run/r2", drill.root, "")
 	drill.configure(`{"retain":2}`) // as Terraform or a GitOps tool would
-	drill.want(200, `"paused":true`, "GET", autoPath+"status/r2", drill.root, "")
+	drill.want(200, "snapshot-auto/resume/r2", "GET", autoPath+"status/r2", drill.root, "")
+	wantSelected(t, bucket, "")
 
 	original.stop()
 	drill.want(204, "", "POST", autoPath+"resume/r2", drill.root, "")
