@@ -109,7 +109,7 @@ func testSnapshots(t *testing.T, access s3test.Access) {
 	const prefix = "prod/ü +&%41=x"
 	ctx := t.Context()
 	catalog, parent, sibling := must(offsite.Open(access.Config(prefix))), must(offsite.Open(access.Config("prod"))), must(offsite.Open(access.Config("pro")))
-	writer := offsite.Writer{ClusterID: "cluster", ID: offsite.NewWriterID(offsite.NewWriterID()), Schedule: "daily"}
+	writer := offsite.Writer{ClusterID: "cluster", ID: offsite.NewWriterID(), Schedule: "daily"}
 	content := make([]byte, bucket.PartSize+12345)
 	rand.NewChaCha8([32]byte{}).Read(content)
 	for i, size := range []int{1000, len(content)} {
