@@ -62,14 +62,14 @@ func Continues(url, earlierURL string) bool {
 	return ok && s.Covers(earlierURL)
 }
 
-// Offers reports whether the snapshot at url is valid, has that size, and is not outdated by a marker.
+// Offers reports whether the snapshot at url is the newest, has that size, and is not outdated by a marker.
 func (l Listing) Offers(url string, size int64) bool {
-	return slices.ContainsFunc(l.Snapshots, func(s Snapshot) bool {
-		if s.URL != url || s.Size != size {
-			return false
-		}
-		return !slices.ContainsFunc(l.markers, func(m marker) bool { return m.outdates(s) })
-	})
+	if len(l.Snapshots) == 0 {
+		return false
+	}
+
+	s := l.Snapshots[0]
+	return s.URL == url && s.Size == size && !slices.ContainsFunc(l.markers, func(m marker) bool { return m.outdates(s) })
 }
 
 // Mark records that an installation has left the catalog. ownURL names any snapshot that it has stored here,

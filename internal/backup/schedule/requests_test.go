@@ -207,6 +207,16 @@ func TestIdlePlanReplacesALostSnapshot(t *testing.T) {
 	})
 }
 
+func TestMonitorSoonNoticesAnotherCopy(t *testing.T) {
+	monitored(t, func(t *testing.T, c *monitoredCluster) {
+		runClone(t, c.store)
+
+		if r, _ := c.poll(5 * time.Minute); !r.Unrestorable() || !c.report(t).Bucket.Behind {
+			t.Errorf("the status is %+v, and the rehearsal %+v", c.report(t).Bucket, r)
+		}
+	})
+}
+
 func TestChangeShortensTheWaitAfterALastingFailure(t *testing.T) {
 	now := time.Now()
 	st := Status{Start: now, ConsecutiveErrors: lastingFailure}

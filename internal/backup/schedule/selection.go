@@ -81,7 +81,7 @@ func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Durati
 	}
 }
 
-// confirmSelection selects again only if the newest snapshot is gone, because a selection takes at least three requests.
+// confirmSelection selects again only if the plan's snapshot is gone or not the newest, because a selection takes at least three requests.
 func (r *rehearser) confirmSelection(ctx context.Context) {
 	confirmed := *r.selected.Load()
 	confirmed.Listed = time.Now()
