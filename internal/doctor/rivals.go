@@ -5,12 +5,13 @@ import "strings"
 // Rivals are the other copies of the cluster that have stored changes which it may lack.
 type Rivals struct {
 	URLs    []string // the newest snapshot of each
+	Moved   bool     // one stores its snapshots elsewhere now, so URLs lacks it
 	OwnURL  string   // this cluster's, or ""
 	Ahead   bool     // one of them has all changes of this cluster
 	Problem string   // a sentence
 }
 
-func (s Schedule) hasRivals() bool { return len(s.Rivals.URLs) > 0 }
+func (s Schedule) hasRivals() bool { return len(s.Rivals.URLs) > 0 || s.Rivals.Moved }
 
 // checkRivals is critical whatever other schedules exist, because the cluster itself may lack changes.
 func (s Schedule) checkRivals(c *Check) {
@@ -29,8 +30,11 @@ func (s Schedule) rivalFix() string {
 
 	var lines, comparisons []string
 	if r.Ahead {
-		lines = append(lines, "# If you restored older data on purpose, see docs/operations/backup.md#choose-between-two-copies",
+		lines = append(lines, "# If this cluster lacks those changes on purpose, see docs/operations/backup.md#choose-between-two-copies",
 			"# If the other copy is in use, stop this cluster.")
+	}
+	if r.Moved {
+		lines = append(lines, "# "+choose+" restore from the new location: docs/operations/backup.md#move-the-backups")
 	}
 	for _, url := range r.URLs {
 		lines = append(lines, offerRestore(choose, url))

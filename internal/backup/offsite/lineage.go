@@ -19,15 +19,15 @@ type head struct {
 	newestIndex uint64 // of the installation
 }
 
-// Lineage returns the snapshots in l that other installations of w's cluster have stored. It reads the receipts that w has not
+// Lineage returns the markers of w's cluster in l, and its other installations' snapshots. It reads the receipts that w has not
 // found obsolete before, unless they are in known. After an error the result only lacks receipts.
 func (c *Catalog) Lineage(ctx context.Context, l Listing, w Writer, known Lineage) (Lineage, error) {
-	snapshots := filter(l.withReceipts(), func(s Snapshot) bool {
+	snapshots := filter(slices.Concat(l.withReceipts(), l.markers), func(s Snapshot) bool {
 		return s.ClusterID == w.ClusterID && s.Installation() != InstallationOf(w.ID)
 	})
 	for i, s := range snapshots {
 		if at := slices.IndexFunc(known, func(h head) bool { return h.Key == s.Key }); at >= 0 {
-			snapshots[i].Receipt = known[at].Receipt
+			snapshots[i] = known[at].Snapshot
 		}
 	}
 
@@ -38,6 +38,12 @@ func (c *Catalog) Lineage(ctx context.Context, l Listing, w Writer, known Lineag
 // HasForkOf reports whether another cluster has used w's ID too, and has taken a new one.
 func (l Lineage) HasForkOf(w Writer) bool {
 	return slices.ContainsFunc(l, func(h head) bool { return h.Receipt != nil && h.Receipt.ForkedFrom == w.ID })
+}
+
+// HasNews reports whether l has a snapshot that w has not found obsolete in an earlier upload.
+func (l Lineage) HasNews(w Writer) bool {
+	self := w.asSnapshot(nil)
+	return slices.ContainsFunc(l, func(h head) bool { return !self.names(h) })
 }
 
 // UsesBranch reports whether the node with that branch has uploaded one of the snapshots.
@@ -102,6 +108,9 @@ func (h head) missed(s Snapshot) bool {
 func (c *Catalog) readHead(ctx context.Context, h *head) (err error) {
 	if h.Receipt != nil {
 		return nil
+	}
+	if h.Move != nil {
+		return c.readMarker(ctx, &h.Snapshot)
 	}
 
 	h.Receipt, err = c.Receipt(ctx, h.Snapshot)

@@ -23,7 +23,7 @@ type Listing struct {
 	Foreign    []Snapshot // .snap objects with other names, in no order
 
 	hasSubdirectories bool
-	markers           []marker
+	markers           []Snapshot
 }
 
 // Own returns the valid snapshots that w owns and has not deleted, newest first.
@@ -102,6 +102,7 @@ func (c *Catalog) buildListing(entries []bucket.Object) (l Listing) {
 
 		switch {
 		case isMarker && object.Version == "": // a deleted marker was cleared
+			m.URL = c.store.URL(m.Key)
 			l.markers = append(l.markers, m)
 		case ours && isReceipt:
 			s.receiptVersion = object.Version

@@ -9,17 +9,18 @@ import (
 	"io"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/backup/changes"
 )
 
 // markerPrefix sorts before the snapshots, because backup jobs copy a directory's last file.
 const markerPrefix = "00-moved_"
 
 var markerPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:.*/)?` + markerPrefix + `([A-Za-z0-9-]{1,64})_([A-Za-z0-9-]{1,64})_(0|[1-9]\d{0,19})\.json$`)
+	return regexp.MustCompile(`^(?:.*/)?` + markerPrefix + `([A-Za-z0-9-]{1,64})_([0-9a-f]{8})\.json$`)
 })
 
 // ErrMoved is the ErrNoMatch of a prefix that its cluster has left for another.
@@ -30,31 +31,47 @@ type Move struct {
 	Time     time.Time `json:"time"`
 	URL      string    `json:"url"`                // of the new prefix or directory
 	Endpoint string    `json:"endpoint,omitempty"` // a host and a port
+	// Changes ends with one that no snapshot beside the marker has. It stands for all that follows in the new location.
+	Changes changes.Set `json:"changes,omitempty"`
 }
 
-// marker says that an installation stores its snapshots after index elsewhere. Its name has all that stops a restore,
-// so damaged content cannot hide a move.
-type marker struct {
-	key, clusterID, writerID string
-	index                    uint64
-}
-
-func parseMarker(key string) (marker, bool) {
+// parseMarker returns a marker as the only snapshot of an installation, so that the rule applies to it.
+func parseMarker(key string) (Snapshot, bool) {
 	m := markerPattern().FindStringSubmatch(key)
 	if m == nil {
-		return marker{}, false
+		return Snapshot{}, false
+	}
+	return Snapshot{Key: key, ClusterID: m[1], WriterID: m[2], Move: new(Move)}, true
+}
+
+// readMarker adds the content to a marker. If that is damaged, only the owner can discard the marker.
+func (c *Catalog) readMarker(ctx context.Context, m *Snapshot) error {
+	r, _, err := c.store.Open(ctx, m.Key, "")
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+
+	content, err := io.ReadAll(io.LimitReader(r, maxReceiptSize))
+	if err != nil {
+		return err
 	}
 
-	index, err := strconv.ParseUint(m[3], 10, 64)
-	return marker{key: key, clusterID: m[1], writerID: m[2], index: index}, err == nil
+	var move Move
+	if err := json.Unmarshal(content, &move); err == nil && len(move.Changes) > 0 {
+		m.Move = &move
+		m.Receipt = &Receipt{Changes: move.Changes}
+	}
+	return nil
 }
 
-func (m marker) sharesInstallation(s Snapshot) bool {
-	return m.clusterID == s.ClusterID && InstallationOf(m.writerID) == s.Installation()
+// Offers reports whether the snapshot at url is the newest and has that size, and no marker may outdate it.
+func (l Listing) Offers(url string, size int64) bool {
+	if len(l.Snapshots) == 0 || len(l.markers) > 0 {
+		return false
+	}
+	return l.Snapshots[0].URL == url && l.Snapshots[0].Size == size
 }
-
-// outdates is false for another installation's snapshot, so a test copy that moves away does not stop production's restore.
-func (m marker) outdates(s Snapshot) bool { return m.sharesInstallation(s) && s.Index <= m.index }
 
 // Continues reports whether the snapshot at url is the one at earlierURL, or a later one of the same installation.
 func Continues(url, earlierURL string) bool {
@@ -62,23 +79,9 @@ func Continues(url, earlierURL string) bool {
 	return ok && s.Covers(earlierURL)
 }
 
-// Offers reports whether the snapshot at url is the newest, has that size, and is not outdated by a marker.
-func (l Listing) Offers(url string, size int64) bool {
-	if len(l.Snapshots) == 0 {
-		return false
-	}
-
-	s := l.Snapshots[0]
-	return s.URL == url && s.Size == size && !slices.ContainsFunc(l.markers, func(m marker) bool { return m.outdates(s) })
-}
-
-// Mark records that an installation has left the catalog. ownURL names any snapshot that it has stored here,
-// and newURL its first snapshot in the new location. Mark reports false if no marker is needed.
-func (c *Catalog) Mark(ctx context.Context, ownURL, newURL string, move Move) (marked bool, err error) {
-	last, ok := parseKey(ownURL)
-	if !ok {
-		return false, nil // a restore never chooses an earlier release's file
-	}
+// Mark records that a cluster has left the catalog, and reports false if no marker is needed.
+// newURL is the cluster's first snapshot in the new location. newChange adds a change, and returns all.
+func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange func() (changes.Set, error)) (marked bool, err error) {
 	l, err := c.List(ctx)
 	if err != nil {
 		return false, err
@@ -91,42 +94,44 @@ func (c *Catalog) Mark(ctx context.Context, ownURL, newURL string, move Move) (m
 	}
 
 	dir, isDirectory := c.store.(directory)
-	own := filter(l.Uploads(), func(s Snapshot) bool { return s.Covers(ownURL) })
-	if len(own) > 0 {
-		last = slices.MaxFunc(own, compareIndex)
-	} else if isDirectory && len(l.Snapshots) == 0 {
+	if isDirectory && len(l.Snapshots) == 0 {
 		return false, nil // the owner has moved the files too, and no cluster initializes itself from a directory
 	}
 
+	own, err := newChange()
+	if err != nil {
+		return false, err
+	}
+	move.Changes = own.Newest(MaxReceiptChanges)
 	content, err := json.Marshal(move)
 	if err != nil {
 		return false, err
 	}
-	key := fmt.Sprintf("%s%s%s_%s_%d.json", c.prefix, markerPrefix, last.ClusterID, last.WriterID, last.Index)
+
+	key := fmt.Sprintf("%s%s%s_%s.json", c.prefix, markerPrefix, first.ClusterID, InstallationOf(NewWriterID()))
 	if err := c.store.Put(ctx, key, bytes.NewReader(content), int64(len(content))); err != nil {
 		return false, err
 	}
-
 	if isDirectory {
-		backdate(dir.path(key), dir.path(last.Key))
+		backdate(dir.path(key), dir.path(l.Snapshots[0].Key))
 	}
 	return true, nil
 }
 
-// Unmark deletes the markers in l of the installation that has just stored s. Usually it sends no request.
+// Unmark deletes the markers in l that s has made obsolete. Usually it sends no request.
 func (c *Catalog) Unmark(ctx context.Context, l Listing, s Snapshot) error {
 	for _, m := range l.markers {
-		if !m.sharesInstallation(s) {
+		if !s.names(head{Snapshot: m}) {
 			continue
 		}
-		if err := c.store.Delete(ctx, m.key); err != nil {
+		if err := c.store.Delete(ctx, m.Key); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// chooseUnlessMoved is like choose, but refuses a snapshot whose installation had moved away at the requested time.
+// chooseUnlessMoved is like choose, but refuses a snapshot if its cluster had continued elsewhere at the requested time.
 func (l Listing) chooseUnlessMoved(ctx context.Context, c *Catalog, q Query) (Snapshot, error) {
 	s, err := l.choose(ctx, c, q)
 	if err != nil {
@@ -134,50 +139,38 @@ func (l Listing) chooseUnlessMoved(ctx context.Context, c *Catalog, q Query) (Sn
 	}
 
 	for _, m := range l.markers {
-		if !m.outdates(s) {
+		if m.ClusterID != s.ClusterID || s.names(head{Snapshot: m}) {
 			continue
+		}
+		if err := c.readMarker(ctx, &m); err != nil {
+			return Snapshot{}, err
 		}
 
-		move := c.readMove(ctx, m)
-		if asksForEarlier := !q.At.IsZero() && !q.At.After(move.Time); asksForEarlier {
-			continue
+		asksForEarlier := !q.At.IsZero() && !q.At.After(m.Move.Time)
+		if !asksForEarlier && !s.hasChangesOf(head{Snapshot: m}) {
+			return Snapshot{}, refusalError(ErrMoved, "the snapshots in %s are outdated, because %s. "+
+				"Use the new location, or a newer recovery kit. To use the old data anyway, specify the snapshot %s", c.URL(), m.Move, s.URL)
 		}
-		return Snapshot{}, refusalError(ErrMoved, "the snapshots in %s are outdated, because %s. "+
-			"Use the new location, or a newer recovery kit. To use the old data anyway, specify the snapshot %s", c.URL(), move, s.URL)
 	}
 	return s, nil
 }
 
 // explainWithMarker adds a move to a refusal. A prefix with a marker is never empty: a new cluster would hide the loss.
-func (c *Catalog) explainWithMarker(ctx context.Context, markers []marker, err error) error {
+func (c *Catalog) explainWithMarker(ctx context.Context, markers []Snapshot, err error) error {
 	if len(markers) == 0 {
 		return err
 	}
 
 	m := markers[0]
+	_ = c.readMarker(ctx, &m) // its name alone says that the backups have moved
 	switch {
 	case errors.Is(err, ErrEmpty):
 		return refusalError(ErrMoved, "%s has no snapshots, because %s. Use the new location, or a newer recovery kit. "+
-			"A new cluster needs a prefix without the marker %q", c.URL(), c.readMove(ctx, m), c.store.URL(m.key))
+			"A new cluster needs a prefix without the marker %q", c.URL(), m.Move, m.URL)
 	case errors.Is(err, ErrNoMatch), errors.Is(err, ErrAmbiguous), errors.Is(err, ErrDamaged):
-		return fmt.Errorf("%w. Newer snapshots may be elsewhere, because %s", err, c.readMove(ctx, m))
+		return fmt.Errorf("%w. Newer snapshots may be elsewhere, because %s", err, m.Move)
 	}
 	return err
-}
-
-// readMove returns the zero Move if the marker is unreadable.
-func (c *Catalog) readMove(ctx context.Context, m marker) Move {
-	r, _, err := c.store.Open(ctx, m.key, "")
-	if err != nil {
-		return Move{}
-	}
-	defer r.Close()
-
-	var move Move
-	if err := json.NewDecoder(io.LimitReader(r, maxReceiptSize)).Decode(&move); err != nil {
-		return Move{}
-	}
-	return move
 }
 
 // String quotes the location, because anyone who can write to the bucket can choose it.

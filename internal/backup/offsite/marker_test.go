@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 )
 
@@ -32,22 +33,23 @@ func TestMarker(t *testing.T) {
 			t.Fatalf("%+v: got %v, want %v with %q", q, err, want, text)
 		}
 	}
-	mark := func(ownURL string) {
-		t.Helper()
-		if marked, err := catalog.Mark(ctx, ownURL, strings.Replace(ownURL, "_7.snap", "_50.snap", 1), move); !marked || err != nil {
-			t.Fatal(marked, err)
-		}
-	}
 
 	first, last := upload(7), upload(42)
-	mark(strings.Replace(first.URL, "9f86d081", "2c26b46b", 1)) // a test copy
-	expect(offsite.Query{}, nil, "")
+	newChange := func() (changes.Set, error) {
+		return changes.Set{{Branch: "5d41402abc4b2a76", Index: 51, Time: move.Time}}, nil
+	}
+	if marked, err := catalog.Mark(ctx, last.URL, move, newChange); marked || err != nil {
+		t.Fatalf("the same directory under another name: marked: %t, %v", marked, err)
+	}
+	if marked, err := catalog.Mark(ctx, strings.Replace(first.URL, "_7.snap", "_50.snap", 1), move, newChange); !marked || err != nil {
+		t.Fatal(marked, err)
+	}
 
-	mark(first.URL)
-	file := filepath.Join(dir, "00-moved_id_9f86d081-884c7d65_42.json")
-	const vector = `{"time":"2026-03-01T13:00:00Z","url":"s3://new/prod","endpoint":"s3.example.com"}`
-	if content, err := os.ReadFile(file); string(content) != vector {
-		t.Fatalf("%s, %v", content, err)
+	files, _ := filepath.Glob(filepath.Join(dir, "00-moved_id_????????.json"))
+	file := files[0]
+	page, _ := os.ReadFile("../../../docs/format/bucket.md")
+	if content, err := os.ReadFile(file); err != nil || !strings.Contains(string(page), "\n"+string(content)+"\n") {
+		t.Fatalf("the page lacks %s: %v", content, err)
 	}
 	expect(offsite.Query{}, offsite.ErrMoved, move.URL)
 	expect(offsite.Query{At: move.Time.Add(time.Second)}, offsite.ErrMoved, last.URL)
@@ -61,11 +63,8 @@ func TestMarker(t *testing.T) {
 	}
 	expect(offsite.Query{}, offsite.ErrMoved, last.URL)
 
-	later := upload(60)
-	expect(offsite.Query{}, nil, "")
-
-	if err := errors.Join(catalog.Delete(ctx, first), catalog.Delete(ctx, last), catalog.Delete(ctx, later)); err != nil {
+	if err := errors.Join(catalog.Delete(ctx, first), catalog.Delete(ctx, last)); err != nil {
 		t.Fatal(err)
 	}
-	expect(offsite.Query{}, offsite.ErrMoved, move.URL)
+	expect(offsite.Query{}, offsite.ErrMoved, "another location")
 }

@@ -75,6 +75,8 @@ type Snapshot struct {
 	Skipped  string   // set by Select: the URL of a deleted snapshot that the user may have wanted instead
 	Newer    string   // set by Select: the URL of a snapshot without a receipt that may be newer
 
+	Move *Move // not nil if this is the marker of a move, which only a Lineage has
+
 	schedule string
 	storedAt time.Time // by the bucket's clock; zero if unknown
 

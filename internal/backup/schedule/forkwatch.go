@@ -67,8 +67,8 @@ func (w *worker) checkStored(ctx context.Context, h *history, lastURL string) (i
 
 	// The last snapshot of a local plan may be on another node.
 	isGone := w.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
-	// A restore must know that this cluster has changes too.
-	hidesChange := len(h.Rivals) > 0 && !h.hasStored(a.changes)
+	// A restore that meets another copy must know this cluster's changes.
+	hidesChange := a.lineage.HasNews(a.writer) && !h.hasStored(a.changes)
 	// A very old copy has returned, and the last receipt does not reach back to it.
 	byReceipt := a.lineage.Judge(a.self(), a.changes.Newest(offsite.MaxReceiptChanges))
 	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// locationsKey lists where this cluster has stored snapshots, oldest first. It outlives a move or deletion of a plan.
+// locationsKey lists where this cluster has stored snapshots, oldest first. It outlives a restore, and a move or deletion of a plan.
 const locationsKey = keyPrefix + "locations"
 
 // storedLocation is a prefix or directory in which a plan has stored snapshots.
@@ -83,13 +83,7 @@ func (l storedLocation) isSameEntry(other storedLocation) bool {
 
 type locations []storedLocation
 
-// loadLocations discards a list that came from a restore: this cluster has stored nothing there, and the original may still do so.
 func loadLocations(ctx context.Context, tx *storage.Tx) (all locations, err error) {
-	restored, err := isRestored(ctx, tx, locationsKey)
-	if err != nil || restored {
-		return nil, err
-	}
-
 	_, err = storage.GetJSON(ctx, tx, locationsKey, &all)
 	return all, err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/clocktick"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -216,11 +217,18 @@ func (s *Scheduler) markWith(ctx context.Context, m move) error {
 	}
 	defer catalog.Close()
 
-	marked, err := catalog.Mark(ctx, m.from.First, m.to.First, offsite.Move{Time: m.from.Left, URL: m.to.url(), Endpoint: m.to.address()})
+	newChange := func() (changes.Set, error) {
+		if err := changes.Add(ctx, s.config.Raw(), nil); err != nil {
+			return nil, err
+		}
+		return changes.Load(ctx, s.config.Raw())
+	}
+	marked, err := catalog.Mark(ctx, m.to.First, offsite.Move{Time: m.from.Left, URL: m.to.url(), Endpoint: m.to.address()}, newChange)
 	if errors.Is(err, bucket.ErrNoBucket) {
 		return nil // a restore from there fails anyway
 	}
 	if marked {
+		s.recordChange(0)
 		s.config.Logger.Info("left a marker in the former backup location", "from", m.from.url(), "to", m.to.url())
 	}
 	return err
@@ -277,7 +285,7 @@ func (s *Scheduler) UnmarkedLocations(ctx context.Context) (unmarked []UnmarkedL
 	return unmarked, err
 }
 
-// unmark clears the marker of an earlier move away from here. A marker that stays does not apply to stored, which is later.
+// unmark deletes the markers that stored has made obsolete. One that stays does no harm.
 func (a *attempt) unmark(ctx context.Context, stored offsite.Snapshot) {
 	if err := a.catalog.Unmark(ctx, a.listing, stored); err != nil {
 		a.Logger.Warn("cannot delete the marker of an earlier move", "name", a.name, "error", err)

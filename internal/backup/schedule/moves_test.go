@@ -4,10 +4,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -65,19 +67,71 @@ func TestEndpointFromTheEnvironmentMoves(t *testing.T) {
 	}
 }
 
-// A clone has its original's writer, so its marker can apply to the original's snapshot.
-func TestMarkerOfACloneIsCleared(t *testing.T) {
-	monitored(t, func(t *testing.T, c *monitoredCluster) {
-		r := c.report(t)
-		catalog, _ := r.Plan.openCatalog()
-		defer catalog.Close()
-		if marked, err := catalog.Mark(t.Context(), r.LastURL, "", offsite.Move{}); !marked || err != nil {
-			t.Fatal(marked, err)
-		}
+// mark leaves the marker of c's move to another directory.
+func (m *model) mark(c *machine) {
+	newChange := func() (changes.Set, error) {
+		m.must(changes.Add(m.t.Context(), c.store, nil))
+		return changes.Load(m.t.Context(), c.store)
+	}
+	first := strings.Replace(m.list()[0].URL, c.h.Writer, "elsewhere", 1)
 
-		c.poll(2 * listEvery)
-		if _, err := catalog.Select(t.Context(), offsite.Query{}); err != nil {
-			t.Error(err)
-		}
-	})
+	_, err := offsite.OpenDirectory(m.plan.PathPrefix).Mark(m.t.Context(), first, offsite.Move{URL: "file:///new"}, newChange)
+	m.must(err)
+}
+
+func (m *model) wantMoved() {
+	m.t.Helper()
+	if s, err := m.choose(); !errors.Is(err, offsite.ErrMoved) {
+		m.t.Fatalf("a restore chooses %q, %v", s.Key, err)
+	}
+}
+
+func TestNoCopyOutlivesAMarker(t *testing.T) {
+	for name, copyOf := range map[string]func(*model) *machine{
+		"an old disk":     func(m *model) *machine { return m.clone(m.production) },
+		"a restored copy": func(m *model) *machine { return m.restore(m.production.last) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newModel(t)
+			old := copyOf(m)
+			m.mark(m.production)
+
+			m.backUp(old)
+			m.wantMoved()
+			if warning := old.h.Warning("local"); !old.h.Behind || !strings.Contains(warning, "file:///new") {
+				t.Errorf("the copy is not told of the move: %s", warning)
+			}
+
+			m.writeAndBackUp(old, 1)
+			m.wantMoved()
+
+			m.production = old
+			m.resume(old)
+			m.wantSettled()
+		})
+	}
+}
+
+func TestMovingBackDeletesTheMarker(t *testing.T) {
+	m := newModel(t)
+	m.mark(m.production)
+	m.wantMoved()
+
+	m.backUp(m.production)
+	m.wantSettled()
+	if names := namesIn(t, m.plan.PathPrefix); len(names) != 1 {
+		t.Errorf("the directory has %q", names)
+	}
+}
+
+// The restored cluster may never store a snapshot in the old location, because that is full.
+func TestLocationsOutliveARestore(t *testing.T) {
+	m := newModel(t)
+	w := &worker{Config: m.newAttempt(m.production).Config, name: "local", plan: m.plan}
+	m.must(w.recordLocation(t.Context(), m.list()[0].URL))
+
+	restored := m.restore(m.saveByHand(m.production))
+	if all, err := loadLocations(t.Context(), storage.Begin(restored.store)); err != nil || len(all) != 1 {
+		t.Errorf("got %+v, %v", all, err)
+	}
 }

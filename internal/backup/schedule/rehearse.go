@@ -386,8 +386,5 @@ func (r *rehearser) choose(ctx context.Context, catalog *offsite.Catalog, t *out
 	if (Rehearsal{Err: err}).Unrestorable() && len(t.status.Bucket.Rivals) == 0 {
 		r.worker.forkSuspected.Store(true)
 	}
-	if errors.Is(err, offsite.ErrMoved) {
-		r.worker.markerSeen.Store(true)
-	}
 	return s, err
 }

@@ -29,6 +29,7 @@ type history struct {
 // Rival is another copy's snapshot, with changes that this cluster may lack. A time is zero if it is unknown.
 type Rival struct {
 	URL        string    `json:"url"`
+	Move       string    `json:"move,omitempty"` // if URL is a marker, what it says
 	LastChange time.Time `json:"last_change,omitzero"`
 	LastShared time.Time `json:"last_shared,omitzero"`
 }
@@ -49,6 +50,10 @@ func (h history) Warning(name string) string {
 
 	var stored string
 	for _, r := range h.Rivals {
+		if r.Move != "" {
+			stored += fmt.Sprintf("Another copy of this cluster left a marker, which says that %s. ", r.Move)
+			continue
+		}
 		stored += fmt.Sprintf("Another copy of this cluster stored %s (last shared change: %s, last change there: %s). ",
 			path.Base(r.URL), offsite.FormatTime(r.LastShared), offsite.FormatTime(r.LastChange))
 	}
@@ -59,7 +64,7 @@ func (h history) Warning(name string) string {
 	}
 	return fmt.Sprintf("the history has split, so a restore would wait for you to choose. %s"+
 		"Each may have changes that the other lacks (last change here: %s). "+
-		"To keep the other data, restore that snapshot, which replaces this cluster's data. "+
+		"To keep the other data, restore its snapshot, which replaces this cluster's data. "+
 		"To discard it, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s",
 		stored, offsite.FormatTime(h.Last.Time), name)
 }
@@ -88,7 +93,11 @@ func (a *attempt) recordVerdict() {
 	h.Behind = verdict.Behind
 	h.Rivals = nil
 	for _, s := range verdict.Rivals {
-		h.Rivals = append(h.Rivals, Rival{URL: s.URL, LastChange: s.LastChange(), LastShared: a.changes.LastShared(s.Changes()).Time})
+		r := Rival{URL: s.URL, LastChange: s.LastChange(), LastShared: a.changes.LastShared(s.Changes()).Time}
+		if s.Move != nil {
+			r.Move = s.Move.String()
+		}
+		h.Rivals = append(h.Rivals, r)
 	}
 }
 

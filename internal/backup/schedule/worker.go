@@ -34,7 +34,6 @@ type worker struct {
 
 	nextForkCheck time.Time   // zero at first, because a revert restarts the node
 	forkSuspected atomic.Bool // makes a listing due
-	markerSeen    atomic.Bool // makes a snapshot due, which clears the marker that a clone has left
 }
 
 // sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
@@ -107,10 +106,6 @@ func (w *worker) tick(ctx context.Context) error {
 		return err
 	}
 	if sealVersion != st.SealVersion && st.ConsecutiveErrors == 0 {
-		st.Due = true
-	}
-
-	if w.markerSeen.Swap(false) && st.ConsecutiveErrors == 0 {
 		st.Due = true
 	}
 

@@ -112,7 +112,11 @@ func (s *Session) findRivals(ctx context.Context, name string) doctor.Rivals {
 	r, _, _ := s.schedules.Report(ctx, name)
 	rivals := doctor.Rivals{OwnURL: r.LastURL, Ahead: r.Bucket.Behind, Problem: r.Bucket.Warning(name)}
 	for _, rival := range r.Bucket.Rivals {
-		rivals.URLs = append(rivals.URLs, rival.URL)
+		if rival.Move != "" {
+			rivals.Moved = true
+		} else {
+			rivals.URLs = append(rivals.URLs, rival.URL)
+		}
 	}
 	return rivals
 }
