@@ -91,7 +91,7 @@ func keepData(ok replaceClearance) string {
 
 // offerRestore is always a comment, because no check can tell which history the owner wants.
 func offerRestore(conjunction, url string) string {
-	return "# " + conjunction + " save a snapshot, and replace this cluster's data: vault operator raft snapshot restore " + quoteURL(url)
+	return "# " + conjunction + " save a snapshot, and replace the data here:\n# vault operator raft snapshot restore " + quoteURL(url)
 }
 
 // offerDeletingCopies is always a comment, because no check can tell whether the owner needs a write in them.

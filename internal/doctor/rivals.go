@@ -43,7 +43,7 @@ func (s Schedule) rivalFix() string {
 		}
 	}
 	if !r.Ahead {
-		lines = append(lines, "# To keep this cluster's data, stop the other copy, and run: vault write -f "+s.path("resume"))
+		lines = append(lines, "# To keep the data here, stop the other copy, and run:", "# vault write -f "+s.path("resume"))
 	}
 
 	if len(comparisons) == 0 {

@@ -133,6 +133,26 @@ func InSnapshot(file io.Reader) (Set, error) {
 	return s, nil
 }
 
+// Replace records that the data has just the changes in s, because it now belongs to another cluster.
+func Replace(ctx context.Context, raw storage.Store, s Set) error {
+	return storage.Transact(ctx, raw, func(tx *storage.Tx) error {
+		r, err := load(ctx, tx)
+		if err != nil {
+			return err
+		}
+		return r.replace(tx, s)
+	})
+}
+
+func (r records) replace(tx *storage.Tx, s Set) error {
+	for _, key := range append(r.marks(), legacyInstallationKey, legacyRevisionKey) {
+		tx.Delete(key)
+	}
+
+	tx.MarkRoutine()
+	return storage.PutJSON(tx, setKey, s.Newest(maxBranches))
+}
+
 // Inherit records that the data has the changes in other.
 func Inherit(ctx context.Context, raw storage.Store, other Set) error {
 	return storage.Transact(ctx, raw, func(tx *storage.Tx) error {
@@ -180,11 +200,6 @@ func CatchUp(ctx context.Context, raw storage.Store) error {
 		} else if len(marks) <= maxMarks {
 			return nil
 		}
-
-		for _, key := range append(marks, legacyInstallationKey, legacyRevisionKey) {
-			tx.Delete(key)
-		}
-		tx.MarkRoutine()
-		return storage.PutJSON(tx, setKey, s.Newest(maxBranches))
+		return r.replace(tx, s)
 	})
 }

@@ -85,7 +85,7 @@ func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, wants f
 		}
 		lineage = append(lineage, newest)
 
-		for _, s := range filter(installation[1:], newest.missed) {
+		for _, s := range newest.missed(installation[1:]) {
 			concurrent := head{s, newest.Index}
 			err = cmp.Or(c.readHead(ctx, &concurrent), err)
 			lineage = append(lineage, concurrent)
@@ -96,12 +96,22 @@ func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, wants f
 	return lineage, err
 }
 
-// missed reports whether s has the writer of h, but was stored without that writer's knowledge.
-func (h head) missed(s Snapshot) bool {
+// missed returns the snapshots that have the writer of h, but may have been stored without that writer's knowledge.
+func (h head) missed(earlier []Snapshot) []Snapshot {
 	if h.Receipt == nil || len(h.Receipt.Changes) == 0 {
-		return false
+		return nil
 	}
-	return s.WriterID == h.WriterID && s.schedule == h.schedule && s.Index > h.Receipt.PreviousIndex
+
+	earlier = filter(earlier, func(s Snapshot) bool { return s.WriterID == h.WriterID && s.schedule == h.schedule })
+	uses := map[uint64]int{}
+	for _, s := range earlier {
+		uses[s.Index]++
+	}
+
+	return filter(earlier, func(s Snapshot) bool {
+		isRecorded := slices.ContainsFunc(h.Receipt.Uploads, func(r [2]uint64) bool { return r[0] <= s.Index && s.Index <= r[1] })
+		return !isRecorded || uses[s.Index] > 1
+	})
 }
 
 // readHead adds the receipt to h. One that will stay unreadable is no error: it only proves nothing.

@@ -32,11 +32,11 @@ type Receipt struct {
 	Schedule      string    `json:"schedule"`
 	Term          uint64    `json:"term,omitempty"`
 
-	Changes       changes.Set       `json:"changes,omitempty"`        // the newest; earlier releases wrote none
-	Supersedes    map[string]uint64 `json:"supersedes,omitempty"`     // see [Verdict.Supersedes]
-	Branch        string            `json:"branch,omitempty"`         // of the node that uploaded
-	PreviousIndex uint64            `json:"previous_index,omitempty"` // of the schedule's previous upload
-	ForkedFrom    string            `json:"forked_from,omitempty"`    // see [Writer.ForkedFrom]
+	Changes    changes.Set       `json:"changes,omitempty"`     // the newest; earlier releases wrote none
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"`  // see [Verdict.Supersedes]
+	Branch     string            `json:"branch,omitempty"`      // of the node that uploaded
+	Uploads    [][2]uint64       `json:"uploads,omitempty"`     // ranges with the indexes of the schedule's earlier uploads
+	ForkedFrom string            `json:"forked_from,omitempty"` // see [Writer.ForkedFrom]
 
 	// Only earlier releases wrote these.
 	Origin    *Origin `json:"origin,omitempty"`

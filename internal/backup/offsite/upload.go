@@ -28,9 +28,9 @@ type Upload struct {
 
 	ClusterName, ServerVersion string // for the receipt; optional
 
-	Changes       changes.Set
-	Branch        string // see [Receipt]
-	PreviousIndex uint64
+	Changes changes.Set
+	Branch  string // see [Receipt]
+	Uploads [][2]uint64
 
 	// Check receives the snapshot as it is read back. An error fails the upload. It may be nil.
 	Check func(io.Reader) error
@@ -74,7 +74,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		Changes:       u.Changes.Newest(MaxReceiptChanges),
 		Supersedes:    u.Writer.Supersedes,
 		Branch:        u.Branch,
-		PreviousIndex: u.PreviousIndex,
+		Uploads:       u.Uploads,
 		ForkedFrom:    u.Writer.ForkedFrom,
 	}
 

@@ -81,7 +81,7 @@ func TestVector(t *testing.T) {
 	}, 12, 42)
 	u.Term = 3
 	u.Branch = "5d41402abc4b2a76"
-	u.PreviousIndex = 30
+	u.Uploads = [][2]uint64{{12, 30}}
 	u.Changes = changes.Set{{Branch: "7d793037a0760186", Index: 6, Time: hour(8)}, {Branch: u.Branch, Index: 40, Time: hour(11)}}
 	u.ClusterName, u.ServerVersion, u.Created = "prod", "1.0.0", u.Created.In(time.FixedZone("", 3600))
 	s, err := f.Upload(t.Context(), u)

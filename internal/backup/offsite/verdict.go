@@ -11,7 +11,7 @@ import (
 // This file has the rule: a snapshot is obsolete only if another has all its changes. To discard a snapshot is to add its changes.
 
 // maxSuperseded keeps a receipt below its size limit.
-const maxSuperseded = 300
+const maxSuperseded = 200
 
 // Verdict compares a running cluster with the stored snapshots.
 type Verdict struct {

@@ -3,6 +3,7 @@ package offsite
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,6 +74,7 @@ func TestLargestReceiptFits(t *testing.T) {
 	for range MaxReceiptChanges {
 		r.Changes = append(r.Changes, changes.Change{Branch: changes.NewBranch().ID(), Index: index, Time: atHour(1)})
 	}
+	r.Uploads = slices.Repeat([][2]uint64{{index, index}}, 64)
 	for range maxSuperseded {
 		r.Supersedes[strings.ReplaceAll(NewWriterID(), "-", "")] = index // as long as the earliest IDs
 	}

@@ -203,7 +203,7 @@ func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, s
 		ServerVersion: meta.ServerVersion,
 		Changes:       a.changes,
 		Branch:        a.branch.ID(),
-		PreviousIndex: a.uploads.last().Indexes[1],
+		Uploads:       a.uploads.indexes(),
 	}
 	return upload, hex.EncodeToString(hash.Sum(nil)), nil
 }
@@ -258,7 +258,7 @@ func (a *attempt) describe() []Snapshot {
 const cloneGrace = 2 * forkCheckEvery
 
 // expired returns the snapshots to delete. After an election this cluster may be a clone, whose records are the original's.
-// So it spares the last snapshot from before each recent election, unless the store is full.
+// So no snapshot displaces one from before a recent election, unless the store is full.
 func (a *attempt) expired(ctx context.Context, how pruning) []Snapshot {
 	all := a.describe()
 	if a.DoubtfulSince != nil && how != toRetain { // as a last resort, a new backup is worth more than the oldest
@@ -272,12 +272,20 @@ func (a *attempt) expired(ctx context.Context, how pruning) []Snapshot {
 		return expired
 	}
 
-	own := a.listing.Own(a.writer)
+	indexes := map[string]uint64{}
+	for _, s := range a.listing.Snapshots {
+		indexes[s.URL] = s.Index
+	}
+
+	var termStart uint64
 	for _, termEnd := range a.uploads.termEndsSince(time.Now().Add(-cloneGrace)) {
-		spared := slices.IndexFunc(own, func(s offsite.Snapshot) bool { return s.Index <= termEnd }) // own is newest first
-		if spared >= 0 {
-			expired = slices.DeleteFunc(expired, func(s Snapshot) bool { return s.URL == own[spared].URL })
-		}
+		before := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return indexes[s.URL] > termEnd })
+		expiredThen := a.plan.expired(before, how)
+		expired = slices.DeleteFunc(expired, func(s Snapshot) bool {
+			isOfTerm := termStart <= indexes[s.URL] && indexes[s.URL] <= termEnd
+			return isOfTerm && !slices.Contains(expiredThen, s)
+		})
+		termStart = termEnd + 1
 	}
 	return expired
 }

@@ -60,7 +60,7 @@ func (s *Scheduler) snapshotIfPending(ctx context.Context, name string) error {
 		return nil
 	}
 
-	_, err = w.submit(ctx, snapshotRequest{ifPending: true})
+	_, err = w.submit(ctx, w.requests, snapshotRequest{ifPending: true})
 	return err
 }
 

@@ -15,24 +15,11 @@ var errForked = errors.New("the cluster's volumes were reverted or cloned, so th
 
 // resolveWriter lists the snapshots, makes sure that no other cluster has this writer, and records the rivals.
 func (a *attempt) resolveWriter(ctx context.Context) error {
-	// A resume applies only to a listing that follows it.
-	w, err := loadWriter(ctx, storage.Begin(a.Store))
-	if err != nil {
-		return err
-	}
-
 	if err := a.list(ctx); err != nil {
 		return err
 	}
-	if a.sharesWriter() {
-		if err := a.fork(ctx); err != nil {
-			return err
-		}
-	}
-	if slices.Contains(w.Resumed, a.name) {
-		if err := a.discardRivals(ctx); err != nil {
-			return err
-		}
+	if err := a.ensureOwnWriter(ctx); err != nil {
+		return err
 	}
 
 	if a.history.Writer != a.writer.ID {
@@ -112,8 +99,11 @@ func unrecorded(ctx context.Context, store storage.Store, snapshots ...offsite.S
 // sharesWriter reports whether another cluster has used this one's writer.
 func (a *attempt) sharesWriter() bool { return len(a.unrecorded) > 0 || a.lineage.HasForkOf(a.writer) }
 
-// fork takes a new writer. The other side does so too, so retention spares all snapshots of the old one.
-func (a *attempt) fork(ctx context.Context) error {
+// ensureOwnWriter replaces a writer that is shared. The other side does so too, so retention spares all snapshots of the old one.
+func (a *attempt) ensureOwnWriter(ctx context.Context) error {
+	if !a.sharesWriter() {
+		return nil
+	}
 	a.Logger.Warn("this cluster's volumes were reverted or cloned; the snapshots that are stored so far will not be deleted",
 		"name", a.name)
 
@@ -125,7 +115,7 @@ func (a *attempt) fork(ctx context.Context) error {
 
 	_, err := updateWriter(ctx, a.Store, func(w *writer) {
 		if w.ID == a.writer.ID { // otherwise another plan has already replaced it
-			*w = writer{ID: offsite.NewWriterID(), ForkedFrom: w.ID, Supersedes: w.Supersedes, Resumed: w.Resumed}
+			*w = writer{ID: offsite.NewWriterID(), ForkedFrom: w.ID, Supersedes: w.Supersedes}
 		}
 	})
 	if err != nil {

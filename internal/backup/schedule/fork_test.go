@@ -213,6 +213,23 @@ func TestRevertWithMemory(t *testing.T) {
 	})
 }
 
+func TestCloneDisplacesNoSnapshotOfTheOriginal(t *testing.T) {
+	m := newModel(t)
+	m.plan.Retain = 4
+	m.writeAndBackUp(m.production, 4)
+	original := m.list()
+
+	clone := m.clone(m.production)
+	clone.skew = time.Since(monday) // so that its election is recent
+	m.writeAndBackUp(clone, 10)
+	for _, s := range original {
+		m.wantFile(filepath.Join(m.plan.PathPrefix, s.Key))
+	}
+	if n := len(m.list()); n != 8 {
+		t.Errorf("%d snapshots remain, want four of each", n)
+	}
+}
+
 func TestCloneStopsPruningOnceTheOriginalHasNoticed(t *testing.T) {
 	m := newModel(t)
 	m.plan.Retain = 3

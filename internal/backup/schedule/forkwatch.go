@@ -24,7 +24,12 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	}
 
 	h := st.Bucket
-	isDue, err := w.checkStored(ctx, &h, st.LastURL)
+	var isDue bool
+	err := w.withListing(ctx, &h, func(_ context.Context, a *attempt) error {
+		a.recordVerdict()
+		isDue = a.needsSnapshot(st.LastURL)
+		return nil
+	})
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -48,31 +53,35 @@ func (w *worker) watchForFork(ctx context.Context, st Status) error {
 	})
 }
 
-// checkStored records the rivals in h, and reports whether a snapshot is due.
-func (w *worker) checkStored(ctx context.Context, h *history, lastURL string) (isDue bool, err error) {
+// withListing calls f with an attempt that has listed the snapshots, and uploads none.
+func (w *worker) withListing(ctx context.Context, h *history, f func(context.Context, *attempt) error) (err error) {
 	a := w.newAttempt()
 	a.history = h
 	a.catalog, err = w.plan.openObserved(w.peers.add)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer a.catalog.Close()
 
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	if err := a.list(ctx); err != nil {
-		return false, err
+		return err
 	}
-	a.recordVerdict()
+	return f(ctx, a)
+}
+
+func (a *attempt) needsSnapshot(lastURL string) bool {
+	h := a.history
 
 	// The last snapshot of a local plan may be on another node.
-	isGone := w.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
+	isGone := a.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
 	// A restore that meets another copy must know this cluster's changes.
 	hidesChange := a.lineage.HasNews(a.writer) && !h.hasStored(a.changes)
 	// A very old copy has returned, and the last receipt does not reach back to it.
 	byReceipt := a.lineage.Judge(a.self(), a.changes.Newest(offsite.MaxReceiptChanges))
 	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)
-	return a.sharesWriter() || isGone || hidesChange || lacksProof, nil
+	return a.sharesWriter() || isGone || hidesChange || lacksProof
 }
 
 // RecheckRivals updates each status that names a rival, or whose rehearsal has failed, so that a report offers current snapshots.

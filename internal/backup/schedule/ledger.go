@@ -35,12 +35,11 @@ func ledgerUpTo(index uint64) ledger {
 	return ledger{{Indexes: [2]uint64{0, index}, Times: [2]int64{0, math.MaxInt64}}}
 }
 
-// last returns the zero span if l is empty.
-func (l ledger) last() span {
-	if len(l) == 0 {
-		return span{}
+func (l ledger) indexes() (ranges [][2]uint64) {
+	for _, p := range l {
+		ranges = append(ranges, p.Indexes)
 	}
-	return l[len(l)-1]
+	return ranges
 }
 
 // termEndsSince returns the last index of each Raft term whose successor first uploaded after since.

@@ -241,8 +241,11 @@ func (m *model) writeAndBackUp(c *machine, times int) {
 
 // resume discards what c lacks.
 func (m *model) resume(c *machine) {
-	_, err := updateWriter(m.t.Context(), c.store, func(w *writer) { w.Resumed = []string{"local"} })
-	m.must(err)
+	a := m.newAttempt(c)
+	a.history = &c.h
+	a.catalog = offsite.OpenDirectory(m.plan.PathPrefix)
+	m.must(a.list(m.t.Context()))
+	m.must(a.discardRivals(m.t.Context()))
 
 	if stored := m.storedChanges(); !c.data.hasAll(stored) {
 		maps.Copy(c.data, stored)

@@ -31,7 +31,7 @@ func (s *Scheduler) SnapshotNow(ctx context.Context, name string) (Status, error
 			return Status{}, err
 		}
 
-		st, err := w.submit(ctx, snapshotRequest{})
+		st, err := w.submit(ctx, w.requests, snapshotRequest{})
 		if !errors.Is(err, errWorkerStopped) { // otherwise try the plan's next worker
 			return st, err
 		}
@@ -80,10 +80,10 @@ func (w *worker) exited() bool {
 }
 
 // submit passes r to the worker's goroutine, and waits for the result.
-func (w *worker) submit(ctx context.Context, r snapshotRequest) (Status, error) {
+func (w *worker) submit(ctx context.Context, to chan<- snapshotRequest, r snapshotRequest) (Status, error) {
 	r.reply = make(chan snapshotResult, 1)
 	select {
-	case w.requests <- r:
+	case to <- r:
 	case <-w.done:
 		return Status{}, errWorkerStopped
 	case <-ctx.Done():
@@ -128,7 +128,7 @@ func (w *worker) serve(ctx context.Context, first snapshotRequest) {
 
 // snapshotNow ignores the backoff and the budget, but not a pause. It succeeds only if the status records the snapshot.
 func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
-	st, err := w.currentStatus(ctx)
+	st, err := w.status(ctx)
 	if err != nil {
 		return st, err
 	}

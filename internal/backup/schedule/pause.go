@@ -23,7 +23,7 @@ func (p Plan) withPause(st Status, name string) Status {
 	return st
 }
 
-// Unpause lets a paused plan store snapshots where it is. Unlike Resume, it supersedes no snapshot.
+// Unpause lets a paused plan store snapshots where it is. Unlike Resume, it discards no snapshot.
 func Unpause(ctx context.Context, tx *storage.Tx, name string) error {
 	p, exists, err := LoadPlan(ctx, tx, name)
 	if err != nil {
@@ -46,6 +46,10 @@ func Unpause(ctx context.Context, tx *storage.Tx, name string) error {
 		return p.Save(ctx, tx, name)
 	}
 
-	st.resume() // an earlier release paused a restored copy in its status
+	// An earlier release paused a restored copy in its status.
+	st.Bucket.Paused = false
+	st.LastError = ""
+	st.ConsecutiveErrors = 0
+	st.Due = true
 	return storage.PutJSON(tx, p.keys().status+name, st)
 }

@@ -154,11 +154,6 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 		isInFlight := st.URL != ""
 		st.Due = st.Due || isInFlight || st.ConsecutiveErrors > 0
 		st.URL = ""
-	} else {
-		// A Resume is valid only for the location that the plan had then.
-		if err := cancelResume(ctx, tx, name); err != nil {
-			return err
-		}
 	}
 
 	Delete(tx, name) // the plan may move between basicKeys and extendedKeys

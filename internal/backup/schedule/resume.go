@@ -3,91 +3,76 @@ package schedule
 import (
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Resume declares this cluster the one to restore, and reports whether the plan exists. It unpauses the plan and triggers
-// a snapshot, which supersedes what other copies of the cluster have stored so far.
-func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
-	if err := Unpause(ctx, tx, name); err != nil {
-		return false, err
-	}
+// ErrNotDiscarded means that Resume could not list the stored snapshots.
+var ErrNotDiscarded = errors.New("no snapshot of another copy was discarded")
 
-	p, ok, err := LoadPlan(ctx, tx, name)
+// Resume unpauses a plan, discards what other copies of the cluster have stored so far, and makes a snapshot due.
+// It never postpones the discarding: by then, another copy may have become production.
+func (s *Scheduler) Resume(ctx context.Context, name string) error {
+	err := storage.Transact(ctx, s.config.Store, func(tx *storage.Tx) error { return Unpause(ctx, tx, name) })
 	if err != nil {
-		return false, err
-	}
-	if !ok {
-		return false, nil
+		return err
 	}
 
-	st, err := p.loadStatus(ctx, tx, name)
-	if err != nil {
-		return true, err
-	}
-	w, err := loadWriter(ctx, tx)
-	if err != nil {
-		return true, err
-	}
-
-	if !slices.Contains(w.Resumed, name) {
-		w.Resumed = append(w.Resumed, name)
-	}
-	st.resume()
-
-	writerErr := storage.PutJSON(tx, writerKey, w)
-	statusErr := storage.PutJSON(tx, p.keys().status+name, st)
-	return true, errors.Join(writerErr, statusErr)
-}
-
-func (st *Status) resume() {
-	st.Due = true
-	if st.Bucket.Paused {
-		st.Bucket.Paused = false
-		st.LastError = ""
-		st.ConsecutiveErrors = 0
-	}
-}
-
-// currentStatus returns the plan's status. An attempt overwrites the status of a Resume that arrives while it is in flight.
-// The writer still lists that Resume, so currentStatus stores it again.
-func (w *worker) currentStatus(ctx context.Context) (Status, error) {
-	var st Status
-	var writer writer
-	err := storage.Retry(ctx, func() (err error) {
-		st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+	for {
+		w, err := s.awaitWorker(ctx, name)
 		if err != nil {
 			return err
 		}
-		writer, err = loadWriter(ctx, storage.Begin(w.Store)) // conflicts if another plan has just recorded an upload
-		return err
-	})
-	if err != nil {
-		return st, err
-	}
 
-	willRetry := st.ConsecutiveErrors > 0 && !st.Bucket.Paused
-	if !slices.Contains(writer.Resumed, w.name) || willRetry {
-		return st, nil
+		_, err = w.submit(ctx, w.resumes, snapshotRequest{})
+		if !errors.Is(err, errWorkerStopped) { // otherwise try the plan's next worker
+			return err
+		}
 	}
-
-	st.resume()
-	return st, w.update(ctx, (*Status).resume)
 }
 
-// cancelResume drops a Resume that no attempt has carried out yet.
-func cancelResume(ctx context.Context, tx *storage.Tx, name string) error {
-	w, err := loadWriter(ctx, tx)
+// serveResume runs on the worker's goroutine.
+func (w *worker) serveResume(ctx context.Context, r snapshotRequest) {
+	err := w.resume(ctx)
+	if ctx.Err() != nil || errors.Is(err, errPlanChanged) {
+		err = errWorkerStopped
+	}
+	r.reply <- snapshotResult{err: err}
+}
+
+func (w *worker) resume(ctx context.Context) error {
+	st, err := w.status(ctx)
 	if err != nil {
 		return err
 	}
-	i := slices.Index(w.Resumed, name)
-	if i < 0 {
-		return nil
+
+	discardErr := w.withListing(ctx, &st.Bucket, func(ctx context.Context, a *attempt) error { return a.discardRivals(ctx) })
+
+	w.backlog.add()
+	if err := w.update(ctx, func(st *Status) { st.Due = true }); err != nil {
+		return err
+	}
+	if discardErr != nil {
+		return fmt.Errorf("%w: %v", ErrNotDiscarded, discardErr)
+	}
+	return nil
+}
+
+// discardRivals adds the changes of all listed snapshots to the cluster's own.
+func (a *attempt) discardRivals(ctx context.Context) error {
+	if err := a.ensureOwnWriter(ctx); err != nil {
+		return err
 	}
 
-	w.Resumed = slices.Delete(w.Resumed, i, i+1)
-	return storage.PutJSON(tx, writerKey, w)
+	discarded, indexes := a.lineage.All()
+	if len(a.judge().Rivals) > 0 {
+		if err := changes.Add(ctx, a.Raw(), discarded); err != nil {
+			return err
+		}
+	}
+
+	_, err := updateWriter(ctx, a.Store, func(w *writer) { w.Supersedes = mergeIndexes(w.Supersedes, indexes) })
+	return err
 }

@@ -1,10 +1,8 @@
 package schedule
 
 import (
-	"context"
 	"fmt"
 	"path"
-	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
@@ -60,7 +58,7 @@ func (h history) Warning(name string) string {
 
 	if h.Behind {
 		return "this cluster is behind, so a restore would not choose its snapshots. " + stored +
-			"That copy has all changes of this cluster, and later ones"
+			"That copy has later changes, and has kept or discarded all changes of this cluster"
 	}
 	return fmt.Sprintf("the history has split, so a restore would wait for you to choose. %s"+
 		"Each may have changes that the other lacks (last change here: %s). "+
@@ -99,23 +97,4 @@ func (a *attempt) recordVerdict() {
 		}
 		h.Rivals = append(h.Rivals, r)
 	}
-}
-
-// discardRivals carries out a Resume.
-func (a *attempt) discardRivals(ctx context.Context) error {
-	discarded, indexes := a.lineage.All()
-	if len(a.judge().Rivals) > 0 {
-		if err := changes.Add(ctx, a.Raw(), discarded); err != nil {
-			return err
-		}
-	}
-
-	_, err := updateWriter(ctx, a.Store, func(w *writer) {
-		w.Supersedes = mergeIndexes(w.Supersedes, indexes)
-		w.Resumed = slices.DeleteFunc(w.Resumed, func(name string) bool { return name == a.name })
-	})
-	if err != nil {
-		return err
-	}
-	return a.compare(ctx)
 }

@@ -194,7 +194,9 @@ func TestNoWriteAndNoWaitingSettlesTwoHistories(t *testing.T) {
 			t.Errorf("no warning: %+v", st)
 		}
 
-		resume(t, store)
+		if err := production.scheduler.Resume(t.Context(), "local"); err != nil {
+			t.Fatal(err)
+		}
 		time.Sleep(time.Minute)
 		wantRestore(t, dir, status().LastURL)
 	})

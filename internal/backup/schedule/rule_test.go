@@ -71,7 +71,11 @@ func (s *story) act() string {
 		{"back up with a new clone at once", 1, func() {
 			clone := s.clone(c)
 			s.write([]*machine{c, clone}[s.random.IntN(2)])
-			s.backUpWhile(c, func() { s.backUp(clone) })
+			s.backUpWhile(c, func() {
+				for range 1 + s.random.IntN(3) {
+					s.backUp(clone)
+				}
+			})
 			s.add(clone)
 		}},
 	}

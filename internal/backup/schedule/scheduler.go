@@ -195,6 +195,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 		plan:     plan,
 		version:  version,
 		requests: make(chan snapshotRequest),
+		resumes:  make(chan snapshotRequest),
 		done:     make(chan struct{}),
 	}
 	w.rehearser = rehearser{worker: w, requests: make(chan chan struct{})}

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Resume write its status.
+// worker takes the snapshots for one version of a plan. While that version is stored, only the worker and Unpause write its status.
 type worker struct {
 	Config
 	branch    *changes.Branch
@@ -26,6 +26,7 @@ type worker struct {
 	rehearser rehearser
 	peers     peerSet
 	requests  chan snapshotRequest
+	resumes   chan snapshotRequest
 	wake      chan struct{} // unbuffered; starts a tick
 	cancel    context.CancelFunc
 	done      chan struct{}
@@ -72,15 +73,25 @@ func (w *worker) run(ctx context.Context) {
 			return
 		case r := <-w.requests:
 			w.serve(ctx, r)
+		case r := <-w.resumes:
+			w.serveResume(ctx, r)
 		case <-w.wake:
 		case <-clocktick.Next(time.Second):
 		}
 	}
 }
 
+func (w *worker) status(ctx context.Context) (st Status, err error) {
+	err = storage.Retry(ctx, func() error {
+		st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+		return err
+	})
+	return st, err
+}
+
 // tick takes a snapshot if one is due. Snapshot errors go to the status, so tick returns only storage errors.
 func (w *worker) tick(ctx context.Context) error {
-	st, err := w.currentStatus(ctx)
+	st, err := w.status(ctx)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,6 @@ type writer struct {
 	// Ledgers identifies those uploads. An earlier release drops it whenever it writes this record, so it is never out of date.
 	Ledgers    map[string]ledger `json:"ledgers,omitempty"`
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"` // see offsite.Writer
-	Resumed    []string          `json:"resumed,omitempty"`    // the plans whose next attempt carries out a Resume
 }
 
 // forPlan is the identity under which the plan called name uploads.

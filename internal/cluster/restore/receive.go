@@ -44,7 +44,7 @@ func (a *archive) inheritChanges(ctx context.Context, raw storage.Store) error {
 	if err != nil {
 		return err
 	}
-	return changes.Inherit(ctx, raw, set)
+	return changes.Replace(ctx, raw, set)
 }
 
 // receiveSnapshot stores the snapshot from r in dir, and checks it as it arrives. The sender may be anyone, so it stops at

@@ -128,6 +128,15 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		open = func() (io.Reader, error) { return fromStart(converted), nil }
 	}
 
+	name, err := m.Name(ctx)
+	if err != nil {
+		return "", err
+	}
+	recordChanges := changes.Inherit
+	if foreign && name.ID != snap.Meta.ClusterID { // the result is an exact copy, like a restore into an empty server
+		recordChanges = changes.Replace
+	}
+
 	keepsOwnRecord := func(key string) bool {
 		isKeptKey := !foreign && isKeyMaterial(key)
 		return IsMembership(key) || isKeptKey
@@ -148,7 +157,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		}
 
 		// The restore has succeeded, whatever follows.
-		if err := changes.Inherit(ctx, m.Store, restoredChanges); err != nil {
+		if err := recordChanges(ctx, m.Store, restoredChanges); err != nil {
 			s.logger.Warn("cannot record the restored snapshot's changes, so the doctor may ask which history to keep", "error", err)
 		}
 		if err := schedule.RecordLastRestore(ctx, m.Store, snap.Meta.Created); err != nil {

@@ -3,6 +3,7 @@ package sys
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
@@ -72,10 +73,11 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Path: auto + "resume/{name}",
 			Help: "Resume a paused schedule, " +
 				"and discard the changes that other copies of the cluster have stored so far, so that a restore chooses this cluster.",
-			Sudo:    true,
-			Fields:  name,
-			Answers: engine.Answers{engine.Update: engine.Nothing{}},
-			Write:   s.unlessTrial(call.Handle(resumePlan)),
+			Sudo:     true,
+			Fields:   name,
+			Answers:  engine.Answers{engine.Update: engine.Nothing{}},
+			Write:    s.unlessTrial(s.resume),
+			External: true,
 		},
 		{
 			Path:    auto + "summary",
@@ -166,15 +168,16 @@ func deletePlan(_ context.Context, c *call.Call, req *engine.Request) (*engine.R
 	return nil, nil
 }
 
-func resumePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	ok, err := schedule.Resume(ctx, c.Tx, req.Data.String("name"))
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
+func (s scheduleRoutes) resume(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	err := s.scheduler.Resume(ctx, req.Data.String("name"))
+	switch {
+	case errors.Is(err, schedule.ErrNoPlan):
 		return nil, engine.Errorf(engine.NotFound, "there is no snapshot schedule %q", req.Data.String("name"))
+	case errors.Is(err, schedule.ErrNotDiscarded):
+		warning := fmt.Sprintf("The schedule runs, but %v. Repeat this request once the snapshots can be listed.", err)
+		return &engine.Response{Warnings: []string{warning}}, nil
 	}
-	return nil, nil
+	return nil, err
 }
 
 func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -157,3 +157,21 @@ func TestUnchangedCopiesNeverBlockARestore(t *testing.T) {
 		wantSelected(t, bucket, newest)
 	}
 }
+
+// Vault's usual drill initializes a server, and forces the snapshot onto it.
+func TestForcedCopyIsUnchanged(t *testing.T) {
+	t.Parallel()
+	production, bucket := aloneWithKV(t), s3test.New(t)
+	production.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
+	archive := objectAt(bucket, production.awaitBackup().LastURL)
+
+	other := aloneWithKV(t)
+	other.restore(200, "", "snapshot-force", other.root, archive)
+	drill := scheduled{other.peer, production.keys, production.root}
+	drill.unsealActive()
+	drill.awaitBackup()
+	drill.stop()
+
+	production.write("later")
+	wantSelected(t, bucket, production.awaitBackup().LastURL)
+}
