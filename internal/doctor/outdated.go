@@ -32,10 +32,11 @@ func (r Restore) describe(now time.Time) string {
 	return text + ", which was then " + duration(r.Restored.Sub(r.Taken)) + " old."
 }
 
-// WithRestore adds a line about a recent restore to the summary, which is shown whatever the findings are.
+// WithRestore adds a recent restore to the summary, which is shown whatever the findings are.
+// The summary stays one line, because released CLIs quote one with a line break.
 func (r Report) WithRestore(last Restore) Report {
 	if last.isWithin(showRestoreFor, r.CheckedAt) {
-		r.Summary += "\n" + last.describe(r.CheckedAt)
+		r.Summary += " " + last.describe(r.CheckedAt)
 	}
 	return r
 }
