@@ -43,7 +43,7 @@ shares and password. The command ends with the report and exit code of "operator
 			f.BoolVar(&s.offsite, "confirm-offsite", false,
 				"Confirm that the bucket is outside the cluster, although its address is private.")
 			f.DurationVar(&s.timeout, "timeout", 2*time.Minute, "How long to wait for the servers at each step.")
-			f.BoolVar(&s.checkKit, "check-kit", false, "If stdin has a kit, print no other. Exit with 1 if it is outdated, or its password or key shares do not work.")
+			f.BoolVar(&s.checkKit, "check-kit", false, "If stdin has a kit, print no other. Exit with 1 if it is outdated, or its password or key shares do not work, or it has neither.")
 			f.BoolVar(&s.rewriteKit, "rewrite-kit", false, "Print a current kit with the password and shares from stdin, and no report.")
 
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

@@ -2,24 +2,36 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/hashicorp/vault/api"
 )
 
-// testKitKeys fails if the password or the key shares in the kit's file do not work. It skips what the file lacks.
+// testKitKeys fails if the password or the key shares in the kit's file do not work, or if it has neither.
 // It uses no login and no ceremony, so it cannot lock admin out, disturb a key holder, or leave a token behind.
 func (s *clusterSetup) testKitKeys(ctx context.Context) error {
 	keys, _ := parseKitKeys(string(s.file))
+	if keys.Password == "" && keys.Shares == nil {
+		return usagef("\nNobody can log in with this kit alone, because it has neither admin's password nor key shares. " +
+			"Add them by hand.\nIf you keep them elsewhere, add them to a temporary copy of the kit, and check that.")
+	}
 
 	passwordProblem, err := s.testPassword(ctx, keys.Password)
-	if err != nil {
+	if isUnknownRoute(err) {
+		s.complain(ansiYellow, "The kit's password was not tested. "+upgradeToTest)
+	} else if err != nil {
 		return apiError("Error testing the kit's password", err)
 	}
+
 	sharesProblem, err := s.testShares(ctx, keys.Shares)
-	if err != nil {
+	if isUnknownRoute(err) {
+		s.complain(ansiYellow, "The kit's key shares were not tested. "+upgradeToTest)
+	} else if err != nil {
 		return apiError("Error testing the kit's key shares", err)
 	}
 
@@ -32,8 +44,17 @@ func (s *clusterSetup) testKitKeys(ctx context.Context) error {
 		strings.Join(problems, "\n  * "))
 }
 
+const upgradeToTest = "The server lacks that test, so upgrade it, and run this command again."
+
+// isUnknownRoute reports whether the server, such as c61b628d, lacks the route of a request.
+func isUnknownRoute(err error) bool {
+	refused, ok := errors.AsType[*api.ResponseError](err)
+	return ok && refused.StatusCode == http.StatusNotFound
+}
+
 func (s *clusterSetup) testPassword(ctx context.Context, password string) (problem string, err error) {
 	if password == "" {
+		s.complain(ansiYellow, "No password was tested, because the kit has none.")
 		return "", nil
 	}
 
@@ -50,30 +71,34 @@ func (s *clusterSetup) testPassword(ctx context.Context, password string) (probl
 	return "", nil
 }
 
-// testShares tolerates old shares before the current ones, because people append to a kit.
+// testShares tolerates old shares before a complete set of current ones, because people append to a kit.
+// Before an incomplete set, an invalid share may be a current one with a typo.
 func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem string, err error) {
 	if shares == nil {
+		s.complain(ansiYellow, "No key shares were tested, because the kit has none.")
 		return "", nil
 	}
 
-	status, err := s.client.Sys().GenerateRootStatusWithContext(ctx)
+	status, err := s.client.Sys().SealStatusWithContext(ctx)
 	if err != nil {
 		return "", err
 	}
 
-	quorum, err := s.findQuorum(ctx, shares, status.Required)
+	quorum, err := s.findQuorum(ctx, shares, status.T)
 	if err != nil {
 		return "", err
 	}
 	if quorum == nil {
 		return fmt.Sprintf("Its key shares are outdated, mistyped or too few: the cluster needs %d. "+
-			"Write the current ones below the last \"# %s\", each after a #.", status.Required, sharesLabel), nil
+			"Write the current ones below the last \"# %s\", each after a #.", status.T, sharesLabel), nil
 	}
 
-	var old, wrong []string // positions
-	foundValid := false
+	var invalid []string // positions
+	var current []string // without repetitions
+	invalidFollowsCurrent := false
 	for i, share := range shares {
-		valid := slices.ContainsFunc(quorum, func(other string) bool { return sameShare(share, other) })
+		isSame := func(other string) bool { return sameShare(share, other) }
+		valid := slices.ContainsFunc(quorum, isSame)
 		if !valid {
 			valid, err = s.checkShares(ctx, append([]string{share}, quorum[1:]...))
 			if err != nil {
@@ -81,22 +106,22 @@ func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem
 			}
 		}
 
-		switch {
-		case valid:
-			foundValid = true
-		case foundValid:
-			wrong = append(wrong, strconv.Itoa(i+1))
-		default:
-			old = append(old, strconv.Itoa(i+1))
+		if !valid {
+			invalid = append(invalid, strconv.Itoa(i+1))
+			invalidFollowsCurrent = current != nil
+		} else if !slices.ContainsFunc(current, isSame) {
+			current = append(current, share)
 		}
 	}
 
-	const invalidAt = "In the kit's last list of key shares, these positions are outdated or mistyped: %s."
-	if wrong != nil {
-		return fmt.Sprintf(invalidAt, strings.Join(slices.Concat(old, wrong), ", ")), nil
-	}
-	if old != nil {
-		s.complain(ansiYellow, fmt.Sprintf(invalidAt+" The others work. Correct them, or move them to a separate file.", strings.Join(old, ", ")))
+	if invalid != nil {
+		text := fmt.Sprintf("In the kit's last list of key shares, these positions are outdated or mistyped: %s. The others work.",
+			strings.Join(invalid, ", "))
+		if invalidFollowsCurrent || len(current) < status.N {
+			return text, nil
+		}
+
+		s.complain(ansiYellow, text+" They are a complete set, so move the old shares to a separate file.")
 		return "", nil
 	}
 

@@ -28,6 +28,13 @@ func (p *pod) rekey(t *testing.T, old []string) []string {
 
 func commented(shares []string) string { return "# " + strings.Join(shares, "\n# ") + "\n" }
 
+func mistype(share string) string {
+	if share[0] == '0' {
+		return "1" + share[1:]
+	}
+	return "0" + share[1:]
+}
+
 func TestCheckKitTestsTheKeys(t *testing.T) {
 	t.Parallel()
 	p := newPod(t, s3test.New(t).Access, "1")
@@ -44,6 +51,11 @@ func TestCheckKitTestsTheKeys(t *testing.T) {
 		}
 	}
 	check(kit, false, "password works", "shares work")
+
+	for i, share := range old {
+		check(strings.Replace(kit, share, mistype(share), 1), true, fmt.Sprintf("mistyped: %d.", i+1), "exit code 1")
+		p.shell(t, "vault operator generate-root -all-keys < "+kitFile, "hvs.")
+	}
 
 	current := p.rekey(t, old)
 	p.vault(t, "Success", "write", "auth/userpass/users/admin/password", "password=another-password")
@@ -67,6 +79,7 @@ func TestCheckKitTestsTheKeys(t *testing.T) {
 	const heading = "# Key shares:\n"
 	check(kit+heading+commented(current), false, "password works", "shares work")
 	check(kit+commented(current), false, "mistyped: 1, 2, 3, 4, 5. The others work")
+	check(kit+commented(current[1:])+commented(current[1:]), true, "mistyped: 1, 2, 3, 4, 5.", "exit code 1")
 	check(kit+heading+commented(current[:2]), true, "too few", "exit code 1")
 	check(kit+heading+commented(current[:4])+"# "+current[4][1:]+"\n", true, "mistyped: 5.", "exit code 1")
 

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// clientOf returns a client of a server that has only the given responses, by path.
+func clientOf(t *testing.T, responses map[string]string) *api.Client {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, exists := responses[strings.TrimPrefix(r.URL.Path, "/v1/")]
+		if !exists {
+			body = `{"errors":["unsupported path"]}`
+			w.WriteHeader(http.StatusNotFound)
+		} else if strings.HasPrefix(body, `{"errors"`) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		fmt.Fprint(w, body)
+	}))
+	t.Cleanup(server.Close)
+
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
+}
+
+func TestCheckKitSaysWhatItDidNotTest(t *testing.T) {
+	const password = "# " + passwordLabel + " secret\n"
+	shares := "# Key shares:\n# " + strings.Repeat("a", 66) + "\n"
+	earlierRelease := clientOf(t, map[string]string{"sys/seal-status": `{"t":1,"n":1}`})
+
+	for _, c := range []struct {
+		kit, want string
+		code      int
+	}{
+		{password + shares, "password was not tested", 0},
+		{password + shares, "shares were not tested", 0},
+		{password, "No key shares were tested", 0},
+		{shares, "No password was tested", 0},
+		{"# " + passwordLabel + " " + unknownPassword, "neither", 1},
+	} {
+		var out strings.Builder
+		s := clusterSetup{call: &call{}, client: earlierRelease, file: kitFile(c.kit)}
+		s.IO = IO{Stdout: &out, Stderr: &out}
+
+		code := report(s.IO, s.testKitKeys(t.Context()))
+		if code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "work") {
+			t.Errorf("%+v: got %d, %s", c, code, &out)
+		}
+	}
+}
