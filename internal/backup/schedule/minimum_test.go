@@ -142,13 +142,38 @@ func TestNoPlanErasesTheMinimum(t *testing.T) {
 	}
 }
 
+func TestFullStoreAdviceAtTheLowestRetention(t *testing.T) {
+	const size = fakeSnapshotSize
+	lowest := func(p *Plan) {
+		onChange(p)
+		p.Retain = 1
+		p.Thinning = Thinning{Recent: MinRecent}
+		p.LocalMaxSpace = 4*size + size/2
+	}
+
+	for minimum, want := range map[time.Duration]string{0: "retain_recent cannot", week: "snapshot_min_retention"} {
+		planned(t, lowest, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, status func() Status) {
+			if minimum > 0 {
+				c.restartWithMinimum(t, store)
+			}
+			for range 8 {
+				time.Sleep(15 * time.Second)
+				c.scheduler.recordChange(0)
+			}
+			if advice := status().LastError; !strings.Contains(advice, want) || strings.Contains(advice, "lower") {
+				t.Errorf("a minimum of %v: %s", minimum, advice)
+			}
+		})
+	}
+}
+
 func TestFullStoreAdviceKeepsOnChange(t *testing.T) {
 	const size = fakeSnapshotSize
 	small := func(p *Plan) { onChange(p); p.LocalMaxSpace = 2*size + size/2 }
 	planned(t, small, func(t *testing.T, _ string, c *fakeCluster, _ storage.Store, status func() Status) {
 		for range 4 {
+			time.Sleep(MinRecent + time.Minute)
 			c.scheduler.recordChange(0)
-			time.Sleep(time.Minute)
 		}
 		if advice := status().LastError; !strings.Contains(advice, "Add space") || !strings.Contains(advice, "Leave on_change on") {
 			t.Error(advice)

@@ -118,7 +118,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case isStorageCap:
 		return fail(ErrFull, "the account's storage is full; raise its cap at the provider, or remove old file versions")
 	case r.StatusCode == http.StatusInsufficientStorage, isStorageQuota:
-		return fail(ErrFull, "the bucket is full; free up space, or keep fewer snapshots")
+		return fail(ErrFull, "the bucket is full; free up space")
 	case mentions("cap exceeded", "quota"):
 		return fail(ErrUsageCap, "the account has reached a usage cap; raise the cap at the provider, or wait until it resets")
 	case r.StatusCode == http.StatusForbidden:
