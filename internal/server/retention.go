@@ -16,7 +16,14 @@ func (c *Config) setMinRetention(f settings.Field) error {
 	}
 
 	c.SnapshotMinRetention = new(time.Duration)
-	return settings.Duration(c.SnapshotMinRetention)(f)
+	if err := settings.Duration(c.SnapshotMinRetention)(f); err != nil {
+		return err
+	}
+
+	if d := *c.SnapshotMinRetention; d != 0 && d < time.Hour { // a bare 7 is seconds, and would protect nothing
+		return f.Errorf("must be at least 1h, or 0 for no minimum, but is %v: add a unit, as in \"7d\"", d)
+	}
+	return nil
 }
 
 // minRetention returns snapshot_min_retention, or its default.

@@ -21,6 +21,7 @@ func TestMinRetention(t *testing.T) {
 		audit:                           0,
 		restore + audit:                 7 * 24 * time.Hour,
 		`snapshot_min_retention = "2d"`: 48 * time.Hour,
+		`snapshot_min_retention = "1h"`: time.Hour,
 		restore + audit + `snapshot_min_retention = 0`: 0,
 	} {
 		c, err := loadText(t, "c.hcl", declareListener+text)
@@ -32,7 +33,7 @@ func TestMinRetention(t *testing.T) {
 		}
 	}
 
-	for _, value := range []string{`""`, `"-1h"`, `"a week"`} {
+	for _, value := range []string{`""`, `"-1h"`, `"a week"`, `7`, `"7"`, `"59m"`} {
 		if _, err := loadText(t, "c.hcl", declareListener+"snapshot_min_retention = "+value); err == nil {
 			t.Errorf("%s was accepted", value)
 		}
