@@ -132,6 +132,9 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	}
 
 	o.Uninitialized = !status.Initialized
+	if status.Restore != nil && status.Restore.State == restoreWaiting {
+		o.RestoreWait = strings.Join(status.Warnings, " ")
+	}
 	o.Removed = status.RemovedFromCluster != nil && *status.RemovedFromCluster
 	o.Keys = doctor.Keys{
 		Shares:       status.N,

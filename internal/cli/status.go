@@ -90,6 +90,9 @@ type sealStatus struct {
 	LastWAL              uint64         `json:"last_wal,omitempty"`
 }
 
+// restoreWaiting is the state of a server whose restore block has not restored a snapshot yet.
+const restoreWaiting = "waiting"
+
 // restoreStatus is how far the restore of an empty server is.
 type restoreStatus struct {
 	State    string `json:"state"`

@@ -16,6 +16,7 @@ type Outage struct {
 	Uninitialized, Removed, Denied bool
 	Keys                           Keys      // zero if unknown
 	FailingSeals                   []Reading // of this node
+	RestoreWait                    string    // the node's own explanation, if its restore block has yet to restore a snapshot
 }
 
 func (o Outage) hasFault(kind health.Kind) bool {
@@ -38,6 +39,9 @@ func (o Outage) Report(now time.Time) Report {
 		nodes.add(Critical, "node_removed",
 			"vault operator doctor -address=<OTHER_NODE>  # only if that node serves, rejoin this one: "+replaceRunbook,
 			"This node was removed from the cluster")
+	case o.Uninitialized && o.RestoreWait != "":
+		nodes.add(Critical, "node_uninitialized", "vault status"+address+"  # shows whether it still waits. Do not initialize it",
+			"This node is not initialized. %s", o.RestoreWait)
 	case o.Uninitialized:
 		nodes.add(Critical, "node_uninitialized",
 			"# If its data directory has the subdirectory raft, keep that. It may be the only copy: "+damageRunbook+"\n"+
