@@ -14,8 +14,9 @@ import (
 
 const snapshotDiffHelp = `
 Lists the KV secrets that differ between two snapshots, and sums up the other differences, such as policies, mounts
-and the data of other engines. It ignores logins, tokens and leases. The command needs no server, changes nothing,
-and prints no secret values.
+and the data of other engines. The command needs no server, changes nothing, and prints no secret values.
+
+` + notCompared + `
 
     $ {cmd} monday.snap tuesday.snap
     $ {cmd} -key-file=recovery-kit.yaml s3://backups/A.snap s3://backups/B.snap
@@ -25,6 +26,9 @@ the AWS_* variables.
 
 In a server's pod, the command uses that server's auto seal. Elsewhere, it takes keys as 'snapshot verify' does.
 For two snapshots of one cluster, the keys of either are enough. The exit code is 0 even if the snapshots differ.`
+
+const notCompared = `Logins, tokens and leases are not compared.
+Nor is an entity with only a generated name and one alias: a login creates those, but so can an administrator.`
 
 // podConfig is the configuration that the chart starts a server with.
 const podConfig = "/tmp/storageconfig.hcl"
@@ -154,7 +158,9 @@ func (d snapshotDiff) table() string {
 		verify.OnlyInA:         "only in A",
 		verify.OnlyInB:         "only in B",
 		verify.ValueDiffers:    "value differs",
-		verify.MetadataDiffers: "same value, other metadata",
+		verify.MoreVersionsInA: "same value, more versions in A",
+		verify.MoreVersionsInB: "same value, more versions in B",
+		verify.MetadataDiffers: "same value, other metadata or history",
 	}
 	secrets := []string{row("Namespace", "Mount", "Secret", "Difference", "A", "B")}
 	for _, s := range d.Secrets {
@@ -181,7 +187,7 @@ func (d snapshotDiff) table() string {
 	case len(d.Secrets) == 0:
 		summary = "No difference"
 	}
-	return strings.Join(append(parts, summary+". Logins, tokens and leases are not compared."), "\n\n")
+	return strings.Join(append(parts, summary+". "+notCompared), "\n\n")
 }
 
 func describeSecretState(s *verify.SecretState) string {

@@ -21,7 +21,9 @@ const (
 	OnlyInA         = "only_in_a"
 	OnlyInB         = "only_in_b"
 	ValueDiffers    = "value"
-	MetadataDiffers = "metadata" // the current values are equal
+	MoreVersionsInA = "more_versions_in_a" // here and below, the current values are equal
+	MoreVersionsInB = "more_versions_in_b"
+	MetadataDiffers = "metadata" // or an earlier version
 )
 
 const kindNamespace = "namespace"
@@ -317,6 +319,10 @@ func (d *SecretDiff) difference() string {
 		return ValueDiffers
 	case d.A.Updated.IsZero() && d.B.Updated.IsZero(): // equal KV 1 secrets of two mounts at one path
 		return ""
+	case d.A.Version > max(d.B.Version, 1): // a secret that was written as KV 1 has the number 0, but one version
+		return MoreVersionsInA
+	case d.B.Version > max(d.A.Version, 1):
+		return MoreVersionsInB
 	}
 	return MetadataDiffers
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 )
 
 func (s *state) open(t *testing.T) *Snapshot {
@@ -102,6 +103,18 @@ func TestCompare(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestEqualValuesWithOtherVersions(t *testing.T) {
+	for _, c := range []struct {
+		a, b uint64
+		want string
+	}{{3, 1, MoreVersionsInA}, {1, 3, MoreVersionsInB}, {0, 2, MoreVersionsInB}, {0, 1, MetadataDiffers}, {2, 2, MetadataDiffers}} {
+		d := SecretDiff{A: &SecretState{Version: c.a}, B: &SecretState{Version: c.b, Updated: time.Now()}}
+		if got := d.difference(); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }
 

@@ -115,7 +115,7 @@ func TestDiffAfterRecoveryAndRekey(t *testing.T) {
 	p.awaitLogin(t, kit)
 	p.write(t, kitFile, kit)
 	p.run(t, "cp "+lost.dir+"/before .; vault kv get secret/app; vault token create; "+snapshotCommand+"save idle")
-	p.shell(t, snapshotCommand+"diff -key-file="+kitFile+" before idle", "No difference")
+	p.shell(t, snapshotCommand+"diff -key-file="+kitFile+" before idle", "No difference", "Nor is an entity")
 
 	p.run(t, `nonce=$(vault operator rekey -init -key-shares=1 -key-threshold=1 -format=json | grep -oE '[0-9a-f-]{36}')
 for share in $(grep -oE '[0-9a-f]{66}' `+kitFile+` | head -3); do vault operator rekey -nonce=$nonce $share > new-keys; done
