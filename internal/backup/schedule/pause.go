@@ -9,9 +9,14 @@ import (
 
 // PauseReason says why the named plan stores nothing, and what the owner can do. The plan must have a Conflict.
 func (p Plan) PauseReason(name string) string {
+	ifEmptied := "If those snapshots are gone by now, write the schedule again, even without parameters: only a write repeats this check"
+	if p.S3 == nil { // a write cannot check the other nodes' directories
+		ifEmptied = "This check is not repeated, so set that parameter too if those snapshots are gone from every node by now"
+	}
+
 	return fmt.Sprintf("paused, and takes no snapshots: %s. Give it %s. "+
-		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID",
-		p.Conflict, OtherPrefix(name))
+		"To share the prefix, set allow_shared_prefix=true: neither cluster can then be restored without its cluster ID. %s",
+		p.Conflict, OtherPrefix(name), ifEmptied)
 }
 
 // withPause adds the plan's pause to st. The plan records it, because a restore discards the status.

@@ -73,3 +73,26 @@ func TestScheduleInAnotherClustersPrefixIsPaused(t *testing.T) {
 		})
 	}
 }
+
+func TestPauseSaysHowToContinueInAnEmptiedPrefix(t *testing.T) {
+	t.Parallel()
+	const path = autoPath + "config/r2"
+	s3 := s3test.New(t)
+	body := bucketSchedule(s3.Access, "path_prefix", "shared")
+
+	first, second := aloneWithKV(t), aloneWithKV(t)
+	first.configure(body)
+	first.awaitBackup()
+	second.want(200, "is paused", "POST", path, second.root, body)
+
+	first.want(204, "", "DELETE", path, first.root, "")
+	for _, key := range s3.Keys() {
+		s3.DeleteObject(key)
+	}
+	second.want(200, "write the schedule again", "GET", "sys/doctor", second.root, "")
+
+	second.call("POST", path, second.root, "")
+	if st := second.awaitBackup(); st.Paused || st.Error != "" {
+		t.Fatalf("%+v", st)
+	}
+}
