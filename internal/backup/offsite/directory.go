@@ -133,7 +133,7 @@ func (d directory) Put(_ context.Context, key string, content io.ReaderAt, size 
 		return nil
 	})
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return refusalError(bucket.ErrFull, "%v; free up space, or keep fewer snapshots", err)
+		return refusalError(bucket.ErrFull, "%v", err)
 	}
 	if err != nil {
 		return err

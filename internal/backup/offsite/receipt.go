@@ -38,9 +38,11 @@ type Receipt struct {
 	Uploads    [][2]uint64       `json:"uploads,omitempty"`     // ranges with the indexes of the schedule's earlier uploads
 	ForkedFrom string            `json:"forked_from,omitempty"` // see [Writer.ForkedFrom]
 
+	// Revision is equal in snapshots with the same changes. Earlier releases start it with the installation that made the last.
+	Revision string `json:"revision,omitempty"`
+
 	// Only earlier releases wrote these.
 	Origin    *Origin `json:"origin,omitempty"`
-	Revision  string  `json:"revision,omitempty"`  // starts with the installation that changed the data last
 	Unchanged bool    `json:"unchanged,omitempty"` // the writer is a copy, and has made no change
 }
 

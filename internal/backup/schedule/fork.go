@@ -26,7 +26,9 @@ func (a *attempt) resolveWriter(ctx context.Context) error {
 		a.history.Writer = a.writer.ID
 		a.history.Extra = nil
 	}
-	a.recordVerdict()
+	if len(a.judge().Rivals) > 0 { // a rival counts until an upload has made it obsolete
+		a.recordVerdict()
+	}
 	return nil
 }
 

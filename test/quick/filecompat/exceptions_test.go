@@ -31,6 +31,18 @@ var exceptions = []struct {
 		reason:   "That name sorts last, so a job that copies the last file got no backup. In earlier releases, it got a snapshot.",
 	},
 	{
+		scenario: "backup-directory",
+		fact:     "receipt $.terms.*: number",
+		releases: []string{"c61b628d"},
+		reason:   "It served a guess at which clone is production. That release reads receipts without it.",
+	},
+	{
+		scenario: "backup-bucket",
+		fact:     "receipt $.terms.*: number",
+		releases: []string{"c61b628d"},
+		reason:   "It served a guess at which clone is production. That release reads receipts without it.",
+	},
+	{
 		scenario: "audit",
 		fact:     "write request $.request.data.data.number: number",
 		releases: []string{"e0fdd71", "8b17094"},
