@@ -118,6 +118,10 @@ func rollBack(o *owner, c *choice) {
 		return err
 	})
 	forced := refusal != nil
+	if to.clusterID != o.clusterID { // otherwise production keeps its record of the changes that it undoes
+		recordFork(o)
+	}
+	recordOldReceipts(o)
 	if !forced {
 		retireWriters(o, production)
 	}
@@ -146,9 +150,6 @@ func rollBack(o *owner, c *choice) {
 			o.reached(rollbackAfterSealKey)
 		}
 	}
-	if to.installation != o.installation {
-		recordFork(o)
-	}
 	o.restores++
 	o.client.forgetWrites()
 	o.history = append(o.history, to.contents)
@@ -162,7 +163,6 @@ func startTestCopy(o *owner, c *choice) {
 	s, m := o.schedules[c.of(len(o.schedules))], replaceTestCopy(o)
 	o.logf("    %s, from the %s", m.name, s.name)
 	restoreNewest(o, s, []*machine{m}, false)
-	recordFork(o)
 	checkPromise(o, s, readContents(o, m))
 }
 
@@ -172,6 +172,9 @@ func stopTestCopy(o *owner) {
 		o.testCopy = nil
 		retireWriters(o, testCopy)
 	}
+	for _, s := range o.schedules {
+		s.experiment = 0
+	}
 }
 
 func replaceTestCopy(o *owner) *machine {
@@ -180,20 +183,33 @@ func replaceTestCopy(o *owner) *machine {
 	return o.testCopy
 }
 
-// exerciseTestCopy makes the copy's schedules due. They may refuse to take a snapshot.
+// exerciseTestCopy changes the copy, and backs it up. It may lack a schedule that production got later.
 func exerciseTestCopy(o *owner) {
 	if o.testCopy == nil {
 		return
 	}
+	recordFork(o)
+	experiment := o.next()
+
 	var token string
 	o.site.await("write to the test copy", func() (err error) {
 		if token, err = o.testCopy.login(); err != nil {
 			return err
 		}
-		return o.testCopy.call(token, "PUT", "secret/experiment", object{"value": len(o.journal)}, nil)
+		return o.testCopy.call(token, "PUT", experimentPath, object{"value": experiment}, nil)
 	})
 	for _, s := range o.schedules {
-		_ = o.testCopy.call(token, "PUT", schedulesPath+"run/"+s.name, nil, nil)
+		s.experiment = 0
+		err := o.testCopy.call(token, "GET", schedulesPath+"config/"+s.name, nil, nil)
+		if hasStatus(err, http.StatusNotFound) || hasStatus(err, http.StatusBadRequest) {
+			continue
+		}
+
+		o.site.await("back up the test copy to the "+s.name, func() error {
+			return o.testCopy.call(token, "PUT", schedulesPath+"run/"+s.name, nil, nil)
+		})
+		s.experiment = experiment
+
 		var st struct{ Data scheduleStatus }
 		if o.testCopy.call(token, "GET", schedulesPath+"status/"+s.name, nil, &st) == nil {
 			s.recordWriter(testCopy, st.Data)
@@ -376,7 +392,6 @@ func replaceAllDisks(o *owner) {
 		o.lost = &lostNode{o.nodes[0].name, disk, o.keys, writers}
 	}
 	o.client.forgetWrites()
-	o.installation++
 }
 
 func loseAllDisks(o *owner, c *choice) {
@@ -389,24 +404,17 @@ func loseAllDisks(o *owner, c *choice) {
 // restoreCluster reports whether the owner had to name a snapshot.
 func restoreCluster(o *owner, s *schedule) (refused bool) {
 	named := s.named()
-	byName := s.name == directory && o.keys.shares == nil // see restoreNewest
-	for _, other := range o.schedules {                   // the lost cluster may have stored later snapshots there
-		mayBePassedOver := other != s || byName
-		for _, stored := range other.snapshots() {
-			isOfLaterWriter := stored.writer != named.writer && stored.name > named.name // its indexes start again
-			if mayBePassedOver && (s.forked || stored.index > named.index || isOfLaterWriter) {
-				other.forked = true
-			}
+	recordOldReceipts(o)
+	refused = restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket)
+	for _, other := range o.schedules {
+		if isAutomatic := !refused && !isRestoredByName(o, s); other != s || !isAutomatic {
+			other.forked = other.forked || other.hasChangesBeyond(named)
 		}
 	}
 
-	if refused = restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket); refused {
-		recordFork(o) // the snapshot that the owner named need not be the newest
-	}
 	restored := readContents(o, o.nodes[0])
 	checkPromise(o, s, restored)
 	o.restores++
-	o.copiedAt = len(o.history)
 	o.history = append(o.history, restored)
 	o.startAll()
 	o.settle()

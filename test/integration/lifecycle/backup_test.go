@@ -37,7 +37,9 @@ type schedule struct {
 	seen      map[string]storedSnapshot // at the last check of invariant 4
 	writers   [2]string                 // by role, the writer that the status last named
 	abandoned map[string]bool           // snapshots with changes that a revert of all volumes undid
-	forked    bool                      // two copies of a cluster may each have stored data that the other lacks
+	forked    bool                      // a stored snapshot may have a change that production lacks
+
+	experiment int // the change that the running test copy has stored here last, or 0
 }
 
 // role is one of the two clusters that can reach the backups at a time.
@@ -59,6 +61,8 @@ func (st scheduleStatus) advisesResume() bool {
 	return strings.Contains(st.Error, schedulesPath+"resume/")
 }
 
+func (st scheduleStatus) isBehind() bool { return strings.Contains(st.Error, behindWarning) }
+
 func (s *schedule) recordWriter(r role, st scheduleStatus) {
 	if parts := strings.Split(path.Base(st.URL), "_"); len(parts) > 2 {
 		s.writers[r] = parts[1] + " " + parts[2]
@@ -78,12 +82,6 @@ func retireWriters(o *owner, r role) (writers []string) {
 		o.retired[writer] = true
 	}
 	return writers
-}
-
-func recordFork(o *owner) {
-	for _, s := range o.schedules {
-		s.forked = true
-	}
 }
 
 func (s *schedule) hasSeveralClusters() bool {
@@ -122,6 +120,8 @@ type storedSnapshot struct {
 	writer  string // the cluster ID, and the writer ID of docs/format/bucket.md
 	index   uint64
 	content []byte
+
+	hasOldReceipt bool // an earlier release wrote it, so it lists no changes
 }
 
 // snapshots reads what is in the schedule's bucket or directory, whoever wrote it.
@@ -136,11 +136,15 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 		}
 		for _, name := range names {
 			// An upload counts once it has a receipt. Earlier releases wrote neither receipts nor IDs to directories.
-			hasReceipt := slices.Contains(names, name+".json") || slices.Contains(names, strings.TrimSuffix(name, ".snap")+".newest.snap.json")
-			unverified := strings.Contains(path.Base(name), "_") && !hasReceipt
+			receipt := name + ".json"
+			if !slices.Contains(names, receipt) {
+				receipt = strings.TrimSuffix(name, ".snap") + ".newest.snap.json"
+			}
+			unverified := strings.Contains(path.Base(name), "_") && !slices.Contains(names, receipt)
 			if path.Ext(name) != ".snap" || unverified {
 				continue
 			}
+			hasOldReceipt := !bytes.Contains(read(receipt), []byte(`"changes"`))
 			content, name := read(name), path.Base(name)
 			meta, _, err := snapshot.State(bytes.NewReader(content))
 			if err != nil {
@@ -150,7 +154,7 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 			if parts := strings.Split(name, "_"); len(parts) > 2 {
 				writer += " " + parts[2]
 			}
-			found[name] = storedSnapshot{name, writer, meta.Index, content}
+			found[name] = storedSnapshot{name, writer, meta.Index, content, hasOldReceipt}
 		}
 		return nil
 	})
@@ -180,10 +184,8 @@ func readStatus(o *owner, s *schedule) error {
 	}
 	s.lastName = path.Base(st.URL)
 
-	// A restore prefers the original's newer snapshot to an unchanged copy. If the status warns of that, the earlier promise applies.
-	last := len(o.history) - 1
-	if isUnchangedCopy := o.copiedAt == last; !isUnchangedCopy || !st.advisesResume() {
-		s.promised = last
+	if !st.isBehind() { // or a restore takes the other copy, and the earlier promise applies
+		s.promised = len(o.history) - 1
 	}
 	return nil
 }
@@ -194,14 +196,17 @@ func productionStatus(o *owner, s *schedule) scheduleStatus {
 	if st.Data.Paused {
 		o.t.Fatalf("production's schedule for the %s is paused: %s", s.name, st.Data.Error)
 	}
-	if st.Data.advisesResume() && !s.forked {
-		o.t.Fatalf("the status warns of another copy, but none has written to the %s: %s", s.name, st.Data.Error)
+	if namesRival := st.Data.advisesResume() || st.Data.isBehind(); namesRival && !s.forked {
+		o.t.Fatalf("invariant 10: the status warns of another copy, but production has all changes in the %s: %s", s.name, st.Data.Error)
+	}
+	if st.Data.isBehind() && st.Data.advisesResume() {
+		o.t.Fatalf("invariant 15: a cluster that is behind is told to resume: %s", st.Data.Error)
 	}
 	s.recordWriter(production, st.Data)
 	return st.Data
 }
 
-// resume follows the advice of a status that warns of another copy of the cluster.
+// resume discards what other copies of the cluster have stored.
 func resume(o *owner, s *schedule) {
 	o.logf("    resume the schedule for the %s", s.name)
 	stopTestCopy(o)
@@ -333,6 +338,9 @@ func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) (refu
 	o.site.await("invariant 1: the owner's keys must open the newest backup in the "+s.name, func() error { return nodes[0].unseal(shares) })
 	return refused
 }
+
+// isRestoredByName reports whether restoreNewest must copy one file for a restore block.
+func isRestoredByName(o *owner, s *schedule) bool { return s.name == directory && o.keys.shares == nil }
 
 func restoreByCommand(o *owner, nodes []*machine, _ *s3test.Server, source string) error {
 	first := nodes[0]

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/doctor"
 )
@@ -51,14 +52,14 @@ func canDrill(o *owner) bool {
 	return !slices.ContainsFunc(o.schedules, (*schedule).hasSeveralClusters)
 }
 
-// runDrill checks invariants 8 to 11. A clone is a copy of the volume of original.
+// runDrill checks invariants 8 to 11, and 15. A clone is a copy of the volume of original.
 func runDrill(o *owner, d drill, original *machine) {
 	o.logf("    %+v", d)
 	prepareDrill(o)
 
 	m, has := startDrill(o, d, original)
-	mayBlock := d.Changes || d.Source == pendingClone
-	if mayBlock && !d.Trial {
+	isRival := d.Changes && !d.Trial
+	if isRival {
 		recordFork(o)
 	}
 	versions := exerciseDrill(o, d, m, has)
@@ -72,30 +73,31 @@ func runDrill(o *owner, d drill, original *machine) {
 	m.stop() // a clean shutdown may take a snapshot
 	checkNewestKept(o)
 
-	if d.Trial || !mayBlock {
-		for _, s := range o.schedules {
-			checkRestore(o, s) // production need not have noticed the copy yet
+	// Production need not have noticed the copy yet.
+	isSplit := d.Source == staleClone || d.Overlaps
+	for _, s := range o.schedules {
+		if isRival {
+			checkRivalRestore(o, s, isSplit, versions[len(versions)-1])
+		} else {
+			checkRestore(o, s)
 		}
 	}
 
-	// After a restart, production cannot tell a clone's uploads from those of its own future, before a revert.
-	isUndecidable := d.Restarts && d.Source == freshClone && !d.Trial
 	if d.Restarts {
-		if isUndecidable {
-			recordFork(o)
-		}
 		o.restart(o.standbysFirst()...)
 	}
-
-	if isUndecidable && !d.Changes { // while both have the same data, there is nothing to report
-		writeSecret(o, o.current())
-		backUpAll(o)
+	if isRival {
+		awaitVerdict(o, isSplit)
 	}
 
 	if !d.Adopts {
 		versions = nil
 	}
+	o.comparison = ""
 	repairBackups(o, versions)
+	if isRival && !strings.Contains(o.comparison, "canary") {
+		o.t.Fatalf("invariant 15: the advice must list the secret that differs:\n%s", o.comparison)
+	}
 	findSchedule(o, bucket).forked = false // the report is ok, so checkInvariants must be able to restore production's data
 
 	// The report rehearses only buckets. It learns of a copy in the directory from the next snapshot there.
@@ -205,7 +207,7 @@ func changeDrill(o *owner, m *machine, c contents) contents {
 	return c
 }
 
-// backUpDrill asks for enough snapshots to displace all older ones. A trial must refuse, and another copy may be paused.
+// backUpDrill asks for enough snapshots to displace all older ones. Only a trial must refuse.
 func backUpDrill(o *owner, m *machine, s *schedule) {
 	for range s.params["retain"].(int) + 1 {
 		o.site.await("back up the drill to the "+s.name, func() error {
@@ -213,7 +215,7 @@ func backUpDrill(o *owner, m *machine, s *schedule) {
 			if m.trial && !mentions(err, "trial") {
 				o.t.Fatalf("invariant 8: a trial must refuse to back up to the %s, and say why: %v", s.name, err)
 			}
-			if m.trial || mentions(err, "paused") {
+			if m.trial {
 				return nil
 			}
 			return err
@@ -283,7 +285,6 @@ func adoptDrill(o *owner, command string) {
 	})
 	retireWriters(o, production)
 	o.restores++
-	o.installation++ // a rollback to before this makes the copy a rival again
 	o.client.forgetWrites()
 	o.settle()
 
@@ -292,4 +293,5 @@ func adoptDrill(o *owner, command string) {
 		o.t.Fatalf("invariant 11: the advised restore has %+v, but the drill had %+v", got, versions)
 	}
 	o.history = append(o.history, got)
+	o.reached(adoptedCopy)
 }

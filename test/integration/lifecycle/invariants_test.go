@@ -48,7 +48,7 @@ func checkUnchanged(o *owner) {
 	checkContents(o, o.active)
 	file, _ := saveSnapshot(o)
 	checkKeys(o, "a snapshot of the running cluster", file)
-	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.assets, o.current(), o.keys, o.restores, o.installation})
+	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.assets, o.current(), o.keys, o.restores})
 }
 
 func checkContents(o *owner, m *machine) {
@@ -110,10 +110,21 @@ func checkMembers(o *owner) error {
 // checkRestore restores the newest backup to an isolated server, with today's keys.
 func checkRestore(o *owner, s *schedule) {
 	checkKeys(o, "the newest backup in the "+s.name, o.site.writeFile("newest-*.snap", s.named().content))
+	tryRestore(o, s, func(m *machine, isAutomatic bool) {
+		checkPromise(o, s, readContents(o, m))
+		if isAutomatic && s.experiment != 0 {
+			checkExperiment(o, s, m)
+		}
+	})
+}
+
+// tryRestore passes an isolated server with the restored data to check. isAutomatic is false if the owner named the snapshot.
+func tryRestore(o *owner, s *schedule, check func(m *machine, isAutomatic bool)) {
 	m := o.site.newMachine("scratch")
 	m.isolated = true
-	restoreNewest(o, s, []*machine{m}, false)
-	checkPromise(o, s, readContents(o, m))
+	refused := restoreNewest(o, s, []*machine{m}, false)
+	check(m, !refused && !isRestoredByName(o, s))
+
 	m.powerOff()
 	o.site.must(os.RemoveAll(m.dir))
 }

@@ -24,7 +24,7 @@
 //
 //  8. A trial writes no backup, and changes neither production's members nor its data.
 //  9. No drill deletes production's newest snapshot.
-//  10. A copy in which nobody changed anything does not block a restore. runDrill has the two exceptions.
+//  10. A copy in which nobody changed anything does not block a restore, and causes no warning.
 //  11. The advice of sys/doctor makes its backup check ok. A restore then has production's data.
 //
 // During faults, and after the last action, the owner obeys every server's doctor, and the error with which a server exits:
@@ -35,6 +35,11 @@
 // With a date that is far off:
 //
 //  14. The node says so. No expired token works again, and no backup is pruned. The advice corrects the clock.
+//
+// If another copy has stored a change that production lacks:
+//
+//  15. No restore loses it without asking. If the copy also has all changes of production, a restore takes it, and production
+//     is told that it is behind. Otherwise both ask the owner, whose printed commands compare the two, and choose.
 //
 // The data has secrets, tokens, a transit key, a CA, a lease and a namespace.
 // An action may be refused, if the refusal changes nothing and its advice works.
@@ -79,6 +84,9 @@ const (
 	emptyFirstNode       = "self-initializing first node loses its disk while a peer is off"
 	emptyMajority        = "self-initializing majority runs empty while the survivor is stopped"
 	resumedAfterFork     = "restore that names no snapshot after a fork and a resume"
+	behindCopy           = "copy has all changes of production, and more"
+	splitHistory         = "copy and production each have changes of their own"
+	adoptedCopy          = "owner takes a copy's data with the doctor's command"
 )
 
 // The scenarios with a disk that is old, full, damaged or unwritable, or with a wrong date.
@@ -101,6 +109,7 @@ const (
 
 var scenarios = []string{
 	rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode, emptyMajority, resumedAfterFork,
+	behindCopy, splitHistory, adoptedCopy,
 	olderMajority, reusedTerm, revertedTogether, abandonedBackup, fullActiveNode, fullQuorum, repairedDamage, fatalDamage,
 	unwritableActiveNode, unwritableQuorum, allRefuseToStart, replacedByCommands, replacedByRunbook, allClocksWrong,
 }

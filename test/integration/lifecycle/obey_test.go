@@ -29,6 +29,7 @@ var personsWork = map[string]struct{ reason, fixHas string }{
 	"seal_file_volatile":    {reason: "TMPDIR is in memory, so it needs a disk"},
 	"restore_misconfigured": {reason: "the owner must edit the configuration"},
 	"backup_unrestorable":   {reason: "the owner must choose another prefix", fixHas: "<NEW_PREFIX>"},
+	"backup_paused":         {reason: "the owner must choose another prefix", fixHas: "<NEW_PREFIX>"},
 	"config_changed":        {reason: "the owner must accept an outage", fixHas: "Not safe now, because the cluster stays down"},
 }
 
@@ -220,16 +221,6 @@ func obeyFinding(o *owner, m *machine, f doctor.Finding) {
 
 	subject := findSubject(o, m, fix)
 	steps := interpret(o, readComments(fix))
-	restores := o.restores
-	for _, step := range steps {
-		if step.comesFirst {
-			step.do(o, subject, step.match)
-		}
-	}
-	if tookAlternative := o.restores != restores; tookAlternative {
-		return
-	}
-
 	if err := paste(o, m, fix); err != nil { // in a fault, that may be right
 		o.logf("    which failed: %.400s", strings.Join(strings.Fields(err.Error()), " "))
 		if errors.Is(err, errUnreachable) || strings.Contains(fix, "&&\n") {
@@ -237,9 +228,11 @@ func obeyFinding(o *owner, m *machine, f doctor.Finding) {
 		}
 	}
 
+	restores := o.restores
 	for _, step := range steps {
-		if !step.comesFirst {
-			step.do(o, subject, step.match)
+		step.do(o, subject, step.match)
+		if o.restores != restores { // the remaining steps are the alternative
+			return
 		}
 	}
 }

@@ -32,7 +32,6 @@ type savedSnapshot struct {
 	contents        contents
 	keys            keys
 	restores        int // owner.restores at the time
-	installation    int // owner.installation at the time
 }
 
 // owner is the model: what the cluster's owner has, and has been told.
@@ -58,9 +57,7 @@ type owner struct {
 
 	halfReplaced error // the last paste that removed a node, and then failed
 
-	installation int             // number of times that all disks were replaced or reverted, or got a drill's data
-	copiedAt     int             // index in history of the contents that the last restored or reverted disks began with
-	retired      map[string]bool // writers whose cluster was stopped or restored
+	retired map[string]bool // writers whose cluster was stopped or restored
 
 	client        client
 	busy          bool             // the client writes during this step
@@ -71,6 +68,7 @@ type owner struct {
 	failedPastes    int
 	serviceStops    int        // number of times that advice has stopped a server
 	adoptable       []contents // of a drill whose data the owner takes, if the doctor offers that
+	comparison      string     // the output of the last "snapshot diff"
 	isRestorePinned bool       // the nodes were started with a restore block that names one snapshot
 }
 

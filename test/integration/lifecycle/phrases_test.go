@@ -15,9 +15,8 @@ import (
 
 // phrase is advice in words that the owner understands. do gets the machine that it is about, and the pattern's submatches.
 type phrase struct {
-	pattern    string
-	do         func(o *owner, m *machine, match []string)
-	comesFirst bool // before the commands of the same fix
+	pattern string
+	do      func(o *owner, m *machine, match []string)
 }
 
 // instruction matches the words with which advice may disturb a node or its data.
@@ -36,6 +35,8 @@ func phrases() []phrase {
 		{pattern: `Only if its data is gone for good, replace this node.*`, do: nothing},
 		{pattern: `Only if most are lost for good: \S+`, do: nothing},
 		{pattern: `Restore or initialize only if no node has data`, do: nothing},
+		{pattern: `If the other copy is in use, stop this cluster`, do: nothing},
+		{pattern: `Or replace every recovery kit that names that location`, do: nothing},
 		{pattern: `replace a failing disk. This warning lasts a day, or until a restart`, do: nothing},
 
 		{pattern: `No restart is needed`, do: nothing},
@@ -51,9 +52,9 @@ func phrases() []phrase {
 		{pattern: `Only if it exits because its data is damaged, replace this node\..*: (\S+)`, do: replaceIfDamaged},
 		{pattern: `only if that node serves, rejoin this one: (\S+)`, do: rejoinRemoved},
 		{pattern: `delete the copy:\n# (.*)`, do: deleteCopy},
-		{pattern: `(?:Or|Then) save a snapshot, and replace this cluster's data: (.*)`, do: adoptIfWanted, comesFirst: true},
-		{pattern: `after you have stopped the other cluster`, do: func(o *owner, _ *machine, _ []string) { stopTestCopy(o) }, comesFirst: true},
-		{pattern: `(?:stop the other copy, and run|Or give up that snapshot's changes): (.*)`, do: keepOwnData},
+		{pattern: `(?:To keep the other data,|Otherwise) save a snapshot, and replace this cluster's data: (.*)`, do: adoptIfWanted},
+		{pattern: `To keep this cluster's data, stop the other copy, and run: (.*)`, do: keepOwnData},
+		{pattern: `If you restored older data on purpose, see (\S+)`, do: keepOlderData},
 		{pattern: `then join and unseal it|then join it`, do: joinAndUnseal},
 		{pattern: `start each node that is down|then start that node with its data|Start or repair the node|restart it to replay its log`, do: startIdleNodes},
 		{pattern: `then stop the server, repair the volume, and mount it again|is read-only, so mount it again.*`, do: remount},
@@ -113,15 +114,20 @@ func rejoinRemoved(o *owner, m *machine, match []string) {
 	}
 }
 
-// followRunbook types the first block of the linked section, which removes m and moves its data aside.
-func followRunbook(o *owner, m *machine, link string, isMember bool) (isReplaced bool) {
+func readManual(o *owner, link string) (page, anchor string) {
 	root, err := gobuild.Root()
 	o.site.must(err)
 	file, anchor, _ := strings.Cut(link, "#")
-	page, err := os.ReadFile(filepath.Join(root, file))
+	content, err := os.ReadFile(filepath.Join(root, file))
 	o.site.must(err)
+	return string(content), anchor
+}
+
+// followRunbook types the first block of the linked section, which removes m and moves its data aside.
+func followRunbook(o *owner, m *machine, link string, isMember bool) (isReplaced bool) {
+	page, anchor := readManual(o, link)
 	const block = ".*?```sh\n(.*?)```"
-	blocks := regexp.MustCompile("(?is)## " + strings.ReplaceAll(anchor, "-", " ") + "\n" + block).FindStringSubmatch(string(page))
+	blocks := regexp.MustCompile("(?is)## " + strings.ReplaceAll(anchor, "-", " ") + "\n" + block).FindStringSubmatch(page)
 	if blocks == nil {
 		o.t.Fatalf("%s has no commands", link)
 	}
@@ -133,7 +139,7 @@ func followRunbook(o *owner, m *machine, link string, isMember bool) (isReplaced
 	commands = strings.NewReplacer("ssh vault-2", "ssh "+m.host, "vault-2", m.name, "/var/lib/strongroom", m.data()).Replace(commands)
 
 	o.logf("    follow %s", link)
-	err = paste(o, o.without(m)[0], commands)
+	err := paste(o, o.without(m)[0], commands)
 	if mentions(err, "File exists") {
 		if mentions(err, peerRemoved) {
 			o.t.Fatalf("invariant 12: the runbook has removed %s before it could move its data: %v", m, err)
@@ -169,6 +175,22 @@ func adoptIfWanted(o *owner, _ *machine, match []string) {
 func keepOwnData(o *owner, m *machine, match []string) {
 	stopTestCopy(o)
 	_ = paste(o, m, match[1]) // if it fails, the finding remains
+}
+
+// keepOlderData types the linked section's command for each schedule that is behind.
+func keepOlderData(o *owner, m *machine, match []string) {
+	page, anchor := readManual(o, match[1])
+	command := regexp.MustCompile("(?is)## " + strings.ReplaceAll(anchor, "-", " ") + "\n.*?`(vault write [^`]*/)NAME`").FindStringSubmatch(page)
+	if command == nil {
+		o.t.Fatalf("%s has no command", match[1])
+	}
+
+	for _, s := range o.schedules {
+		var st struct{ Data scheduleStatus }
+		if err := m.call(o.token, "GET", schedulesPath+"status/"+s.name, nil, &st); err == nil && st.Data.isBehind() {
+			keepOwnData(o, m, []string{command[0], command[1] + s.name})
+		}
+	}
 }
 
 // joinAndUnseal relies on retry_join. An empty node that has no cluster to join waits.

@@ -51,6 +51,28 @@ func fixedPlans() map[string]plan {
 			},
 			Finish: trustReport,
 		},
+		// The generator of 26039e57 began seed 1798951749 like this. The second restore passed over the newest snapshot.
+		"two restores in a row": {
+			Setup: setup{Nodes: 3, Seals: "static", SelfInit: true, Schedules: []string{directory}},
+			Steps: []step{
+				{"lose all disks", 2494256, busy},
+				{"lose all disks", 1356707, quiet},
+			},
+			Finish: checkSameData,
+		},
+		// And seed 1798952025 like this. The doctor offered a restore with a placeholder for the drill's snapshot.
+		"drill after a lost cluster has returned": {
+			Setup: setup{Nodes: 1, Seals: "static", RestoreBlock: true, Schedules: []string{directory}},
+			Steps: []step{
+				{"roll back", 3075230, quiet},
+				{"lose all disks", 5061306, quiet},
+				{"power on a lost cluster", 2419303, busy},
+				{"lose all disks", 2991599, busy},
+				{},
+				{drillAction, 815397, quiet},
+			},
+			Finish: checkSameData,
+		},
 		"lost node returns": {
 			Setup: setup{Nodes: 1, Seals: "static", RestoreBlock: true, OnChange: true},
 			Steps: []step{
@@ -142,9 +164,12 @@ func fixedPlans() map[string]plan {
 		"drills": {
 			Setup: setup{Nodes: 1, Seals: "static", Schedules: []string{bucket}},
 			Steps: []step{
-				{drillAction, 12, quiet}, // a fresh clone with changes
-				{drillAction, 24, quiet}, // an unchanged fresh clone, which uploads before and after production
-				{drillAction, 27, quiet}, // an unchanged restore, likewise
+				{drillAction, 12, quiet},  // a fresh clone with changes
+				{drillAction, 24, quiet},  // an unchanged fresh clone, which uploads before and after production
+				{drillAction, 27, quiet},  // an unchanged restore, likewise
+				{drillAction, 50, quiet},  // an unchanged clone with a pending change, and then a restart
+				{drillAction, 13, quiet},  // a stale clone with changes, which the owner discards
+				{drillAction, 183, quiet}, // a restore with changes, while production has its own. The owner takes the copy's
 			},
 			Finish: checkSameData,
 		},

@@ -95,11 +95,16 @@ func revertAllVolumes(o *owner, c *choice) {
 		old.node.revertVolume(old.dir)
 	}
 	o.client.forgetWrites()
-	o.installation++
-	recordFork(o)
 	for _, s := range o.schedules {
 		checkRetention(o, s)
+		for name := range s.seen {
+			if _, isOld := before[name]; !isOld {
+				s.forked = true
+			}
+		}
 	}
+
+	recordOldReceipts(o)
 
 	first := len(o.nodes)
 	if majorityFirst {
@@ -151,7 +156,6 @@ func startReverted(o *owner, moments []moment) (winner moment) {
 			o.t.Fatalf("invariant 7: %s has %+v, which is not the newest moment of any majority", o.active, got)
 		}
 		winner = moments[i]
-		o.copiedAt = len(o.history)
 		o.history = append(o.history, got)
 	})
 	return winner

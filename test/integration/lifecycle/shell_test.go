@@ -52,6 +52,7 @@ cd "$response" && exec sh -c "$*"`,
 	"vault": `case "$*" in
 login) ask login; exit ;;
 "operator unseal"*) for share in $SHARES; do "$CLI" "$@" "$share" >/dev/null || exit; done; exit ;;
+"operator raft snapshot diff "*) ask diff "$@"; exit ;;
 write*/resume/*) ask resume "$@" ;;
 esac
 exec "$CLI" "$@"`,
@@ -160,9 +161,12 @@ func serveShell(o *owner, printer *machine, request []string) (response string) 
 	case "timedatectl":
 		syncClocks(o)
 		return ""
+	case "diff":
+		compareSnapshots(o, printer, request[1:])
+		return ""
 	case "resume":
 		if s := findSchedule(o, path.Base(request[len(request)-1])); s != nil && !s.forked {
-			o.t.Fatalf("invariant 10: the report advises to resume, but no other copy has written to the %s", s.name)
+			o.t.Fatalf("invariant 10: the report advises to resume, but production has all changes in the %s", s.name)
 		}
 		return ""
 	}
