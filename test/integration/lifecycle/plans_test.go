@@ -51,14 +51,15 @@ func fixedPlans() map[string]plan {
 			},
 			Finish: trustReport,
 		},
-		// The generator of 26039e57 began seed 1798951749 like this. The second restore passed over the newest snapshot.
+		// The generator of 26039e57 began seed 1798951749 like this. For the second restore, the owner copies the snapshot that
+		// the status last reported, and so passes over the one from a clean shutdown.
 		"two restores in a row": {
 			Setup: setup{Nodes: 3, Seals: "static", SelfInit: true, Schedules: []string{directory}},
 			Steps: []step{
 				{"lose all disks", 2494256, busy},
 				{"lose all disks", 1356707, quiet},
 			},
-			Finish: checkSameData,
+			Finish: awaitBehind,
 		},
 		// And seed 1798952025 like this. The doctor offered a restore with a placeholder for the drill's snapshot.
 		"drill after a lost cluster has returned": {

@@ -115,6 +115,18 @@ func awaitVerdict(o *owner, isSplit bool) {
 	}
 }
 
+// awaitBehind is for a cluster that is unchanged since its restore. If that passed over changes, the status must say so.
+func awaitBehind(o *owner) {
+	for _, s := range o.schedules {
+		o.site.await("invariant 15: production must know that it is behind in the "+s.name, func() error {
+			if st := productionStatus(o, s); st.isBehind() != s.forked {
+				return fmt.Errorf("%+v", st)
+			}
+			return nil
+		})
+	}
+}
+
 // compareSnapshots runs a printed "snapshot diff". The owner enters the key shares, or passes the seals if it asks for them.
 func compareSnapshots(o *owner, m *machine, args []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), poll.Timeout)
