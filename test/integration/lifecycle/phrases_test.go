@@ -46,15 +46,16 @@ func phrases() []phrase {
 		{pattern: `then move the storage to a disk`, do: nothing},
 
 		// It forbids.
+		{pattern: `Do not initialize it`, do: nothing},
 		{pattern: `Keep this node's data\. If the cluster has other nodes, run "vault operator doctor" on one`, do: nothing}, // obey asks them all
 		{pattern: `Delete nothing|(Do|do) not recover the quorum|Do not restart the node|Keep the data of this node, because .*`, do: nothing},
 
 		{pattern: `Only if it exits because its data is damaged, replace this node\..*: (\S+)`, do: replaceIfDamaged},
 		{pattern: `only if that node serves, rejoin this one: (\S+)`, do: rejoinRemoved},
 		{pattern: `delete the copy:\n# (.*)`, do: deleteCopy},
-		{pattern: `(?:To keep the other data,|Otherwise) save a snapshot, and replace this cluster's data: (.*)`, do: adoptIfWanted},
-		{pattern: `To keep this cluster's data, stop the other copy, and run: (.*)`, do: keepOwnData},
-		{pattern: `If you restored older data on purpose, see (\S+)`, do: keepOlderData},
+		{pattern: `(?:To keep the other data,|Otherwise) save a snapshot, and replace the data here:\n# (.*)`, do: adoptIfWanted},
+		{pattern: `To keep the data here, stop the other copy, and run:\n# (.*)`, do: keepOwnData},
+		{pattern: `If this cluster lacks those changes on purpose, see (\S+)`, do: keepOlderData},
 		{pattern: `then join and unseal it|then join it`, do: joinAndUnseal},
 		{pattern: `start each node that is down|then start that node with its data|Start or repair the node|restart it to replay its log`, do: startIdleNodes},
 		{pattern: `then stop the server, repair the volume, and mount it again|is read-only, so mount it again.*`, do: remount},
