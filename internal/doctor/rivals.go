@@ -47,7 +47,7 @@ func (s Schedule) rivalFix() string {
 	}
 
 	if len(comparisons) == 0 {
-		return strings.Join(lines, "\n") + "\n" + s.backupFix()
+		return strings.Join(lines, "\n") + "\n" + rerun
 	}
 	lines = append(lines, "# This lists the secrets that differ, and changes nothing:")
 	return strings.Join(append(lines, comparisons...), "\n")

@@ -80,7 +80,7 @@ func Continues(url, earlierURL string) bool {
 }
 
 // Mark records that a cluster has left the catalog, and reports false if no marker is needed.
-// newURL is the cluster's first snapshot in the new location. newChange adds a change, and returns all.
+// newURL is the cluster's first snapshot in the new location. newChange returns [Move.Changes].
 func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange func() (changes.Set, error)) (marked bool, err error) {
 	l, err := c.List(ctx)
 	if err != nil {
@@ -98,11 +98,10 @@ func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange 
 		return false, nil // the owner has moved the files too, and no cluster initializes itself from a directory
 	}
 
-	own, err := newChange()
+	move.Changes, err = newChange()
 	if err != nil {
 		return false, err
 	}
-	move.Changes = own.Newest(MaxReceiptChanges)
 	content, err := json.Marshal(move)
 	if err != nil {
 		return false, err
@@ -147,10 +146,17 @@ func (l Listing) chooseUnlessMoved(ctx context.Context, c *Catalog, q Query) (Sn
 		}
 
 		asksForEarlier := !q.At.IsZero() && !q.At.After(m.Move.Time)
-		if !asksForEarlier && !s.hasChangesOf(head{Snapshot: m}) {
+		if asksForEarlier || s.hasChangesOf(head{Snapshot: m}) {
+			continue
+		}
+
+		if m.Move.Changes.Has(s.Changes().Last()) {
 			return Snapshot{}, refusalError(ErrMoved, "the snapshots in %s are outdated, because %s. "+
 				"Use the new location, or a newer recovery kit. To use the old data anyway, specify the snapshot %s", c.URL(), m.Move, s.URL)
 		}
+		return Snapshot{}, refusalError(ErrMoved, "a copy of the cluster left a marker in %s, which says that %s. "+
+			"Each location may have changes that the other lacks (last change here: %s). Use that location, or specify the snapshot %s",
+			c.URL(), m.Move, FormatTime(s.LastChange()), s.URL)
 	}
 	return s, nil
 }

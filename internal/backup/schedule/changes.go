@@ -27,7 +27,7 @@ func IsRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
 		switch key {
-		case "core/key-usage", "core/leader", anchorKey, writerKey, locationsKey, lastRestoreKey:
+		case "core/key-usage", "core/leader", anchorKey, writerKey, LocationsKey, lastRestoreKey:
 			return true
 		}
 		return changes.IsRecord(key) || hasAnyPrefix(key,

@@ -8,13 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// locationsKey lists where this cluster has stored snapshots, oldest first. It outlives a restore, and a move or deletion of a plan.
-const locationsKey = keyPrefix + "locations"
+// LocationsKey lists where this cluster has stored snapshots, oldest first. It outlives a move or deletion of a plan.
+// A rollback keeps it, because the snapshot may take a plan back to an earlier location.
+const LocationsKey = keyPrefix + "locations"
 
 // storedLocation is a prefix or directory in which a plan has stored snapshots.
 type storedLocation struct {
@@ -24,8 +26,9 @@ type storedLocation struct {
 	S3    *S3    `json:"s3,omitempty"`
 	First string `json:"first"` // the URL of a snapshot that precedes the installation's later ones there
 
-	Left  time.Time `json:"left,omitzero"`   // when the plan was deleted, or had a snapshot elsewhere
-	Error string    `json:"error,omitempty"` // why it has no marker yet
+	Left    time.Time   `json:"left,omitzero"`     // when the plan was deleted, or had a snapshot elsewhere
+	Error   string      `json:"error,omitempty"`   // why it has no marker yet
+	Changes changes.Set `json:"changes,omitempty"` // for its marker; see offsite.Move
 }
 
 // locationOf returns where p stores its snapshots now.
@@ -84,25 +87,53 @@ func (l storedLocation) isSameEntry(other storedLocation) bool {
 type locations []storedLocation
 
 func loadLocations(ctx context.Context, tx *storage.Tx) (all locations, err error) {
-	_, err = storage.GetJSON(ctx, tx, locationsKey, &all)
+	_, err = storage.GetJSON(ctx, tx, LocationsKey, &all)
 	return all, err
 }
 
-// updateLocations writes the list only if change alters it.
+// updateLocations writes the list only if change alters it, or it came from a restore.
 func updateLocations(ctx context.Context, store storage.Store, change func(*storage.Tx, locations) (locations, error)) error {
 	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		stored, err := loadLocations(ctx, tx)
 		if err != nil {
 			return err
 		}
-		all, err := change(tx, slices.Clone(stored))
-		if err != nil || reflect.DeepEqual(all, stored) {
+		restored, err := isRestored(ctx, tx, LocationsKey)
+		if err != nil {
 			return err
+		}
+		if restored {
+			plans, err := loadPlans(ctx, tx)
+			if err != nil {
+				return err
+			}
+			stored = stored.withoutReplicated(plans)
+		}
+
+		all, err := change(tx, slices.Clone(stored))
+		if err != nil {
+			return err
+		}
+		if !restored && reflect.DeepEqual(all, stored) {
+			return nil
 		}
 
 		tx.MarkRoutine()
-		return storage.PutJSON(tx, locationsKey, all)
+		return storage.PutJSON(tx, LocationsKey, all)
 	})
+}
+
+// withoutReplicated drops the locations for which a restored cluster has another endpoint. It has not moved:
+// it was restored from a replica, and the original may still run.
+func (all locations) withoutReplicated(plans map[string]Plan) (kept locations) {
+	for i, l := range all {
+		p, exists := plans[l.Schedule]
+		isCurrent := exists && i == all.lastOf(l.Schedule)
+		if !isCurrent || l.isSamePlace(locationOf(l.Schedule, p)) {
+			kept = append(kept, l)
+		}
+	}
+	return kept
 }
 
 // lastOf returns the index of the named plan's latest location, or -1.

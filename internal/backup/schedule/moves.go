@@ -91,7 +91,7 @@ func (s *Scheduler) MarkMoves(ctx context.Context) {
 		case <-clocktick.Next(time.Second):
 		}
 
-		version, _ := s.config.Store.Version(ctx, locationsKey) // markOnce fails too
+		version, _ := s.config.Store.Version(ctx, LocationsKey) // markOnce fails too
 		now := inputs{version, s.workers.Load()}
 		if now == last && time.Now().Before(retryAt) {
 			continue
@@ -217,21 +217,48 @@ func (s *Scheduler) markWith(ctx context.Context, m move) error {
 	}
 	defer catalog.Close()
 
-	newChange := func() (changes.Set, error) {
-		if err := changes.Add(ctx, s.config.Raw(), nil); err != nil {
-			return nil, err
-		}
-		return changes.Load(ctx, s.config.Raw())
-	}
+	newChange := func() (changes.Set, error) { return s.storeMoveChange(ctx, m) }
 	marked, err := catalog.Mark(ctx, m.to.First, offsite.Move{Time: m.from.Left, URL: m.to.url(), Endpoint: m.to.address()}, newChange)
 	if errors.Is(err, bucket.ErrNoBucket) {
 		return nil // a restore from there fails anyway
 	}
 	if marked {
-		s.recordChange(0)
 		s.config.Logger.Info("left a marker in the former backup location", "from", m.from.url(), "to", m.to.url())
 	}
 	return err
+}
+
+// storeMoveChange adds the move's change once, and waits until the new location has it. So a marker never points to older data.
+func (s *Scheduler) storeMoveChange(ctx context.Context, m move) (changes.Set, error) {
+	all, err := loadLocations(ctx, storage.Begin(s.config.Store))
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(all, m.from.isSameEntry); i >= 0 && len(all[i].Changes) > 0 {
+		return all[i].Changes, s.flushPlan(ctx, m.to.Schedule)
+	}
+
+	if err := changes.Add(ctx, s.config.Raw(), nil); err != nil {
+		return nil, err
+	}
+	own, err := changes.Load(ctx, s.config.Raw())
+	if err != nil {
+		return nil, err
+	}
+	own = own.Newest(offsite.MaxReceiptChanges)
+
+	err = updateLocations(ctx, s.config.Store, func(_ *storage.Tx, all locations) (locations, error) {
+		if i := slices.IndexFunc(all, m.from.isSameEntry); i >= 0 {
+			all[i].Changes = own
+		}
+		return all, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	s.recordChange(0)
+	return own, s.flushPlan(ctx, m.to.Schedule)
 }
 
 // recordMark forgets the location, or stores the first failure to mark it.

@@ -28,7 +28,7 @@ func TestMoveFromADirectory(t *testing.T) {
 		expect(nil)
 
 		// An earlier release has recorded no location.
-		if err := storage.Transact(t.Context(), store, func(tx *storage.Tx) error { tx.Delete(locationsKey); return nil }); err != nil {
+		if err := storage.Transact(t.Context(), store, func(tx *storage.Tx) error { tx.Delete(LocationsKey); return nil }); err != nil {
 			t.Fatal(err)
 		}
 		var running sync.WaitGroup
@@ -134,4 +134,51 @@ func TestLocationsOutliveARestore(t *testing.T) {
 	if all, err := loadLocations(t.Context(), storage.Begin(restored.store)); err != nil || len(all) != 1 {
 		t.Errorf("got %+v, %v", all, err)
 	}
+}
+
+func TestRestoreFromAReplicaIsNoMove(t *testing.T) {
+	m := newModel(t)
+	plan := Plan{S3: &S3{Bucket: "backups"}}
+	save(t, m.production.store, "local", plan)
+	recordIn := func(c *machine, endpoint string) locations {
+		t.Setenv("AWS_ENDPOINT_URL_S3", endpoint)
+		w := &worker{Config: m.newAttempt(c).Config, name: "local", plan: plan}
+		m.must(w.recordLocation(t.Context(), m.list()[0].URL))
+
+		all, err := loadLocations(t.Context(), storage.Begin(c.store))
+		m.must(err)
+		return all
+	}
+	recordIn(m.production, "https://production.test")
+
+	drill := m.restore(m.saveByHand(m.production))
+	if all := recordIn(drill, "https://replica.test"); len(all) != 1 {
+		t.Errorf("the drill would mark production's bucket: %+v", all)
+	}
+	if all := recordIn(drill, "https://new.test"); len(all) != 2 {
+		t.Errorf("a later move is not recorded: %+v", all)
+	}
+}
+
+func TestMoveIsOneChangeThatTheNewLocationHas(t *testing.T) {
+	planned(t, nil, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, status func() Status) {
+		time.Sleep(time.Minute)
+		left := storedLocation{Schedule: "deleted", PathPrefix: "/old"}
+		err := updateLocations(t.Context(), store, func(_ *storage.Tx, all locations) (locations, error) { return append(all, left), nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		before := status().Bucket.Last
+		m := move{from: left, to: storedLocation{Schedule: "local"}}
+		first, firstErr := c.scheduler.storeMoveChange(t.Context(), m)
+		retry, retryErr := c.scheduler.storeMoveChange(t.Context(), m)
+		if err := errors.Join(firstErr, retryErr); err != nil {
+			t.Fatal(err)
+		}
+
+		if stored := status().Bucket.Last; stored == before || first.Last() != stored || retry.Last() != stored {
+			t.Errorf("the new location has %v, the marker %v, and its retry %v", stored, first.Last(), retry.Last())
+		}
+	})
 }

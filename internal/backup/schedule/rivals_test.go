@@ -165,6 +165,9 @@ func TestVeryOldVolumeBlocksNoRestore(t *testing.T) {
 	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, status func() Status) {
 		production.backUp(t)
 		volume := cloneStore(t, store)
+		if _, err := updateWriter(t.Context(), volume, func(w *writer) { *w = writer{} }); err != nil { // as after a restore
+			t.Fatal(err)
+		}
 		for range 2 * offsite.MaxReceiptChanges {
 			changeData(t, store)
 		}

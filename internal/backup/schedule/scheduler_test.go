@@ -332,7 +332,7 @@ func TestScheduleChanges(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		for k := range store.Keys(t.Context(), "core/", "") {
-			if k != anchorKey && k != writerKey && k != locationsKey && !changes.IsRecord(k) {
+			if k != anchorKey && k != writerKey && k != LocationsKey && !changes.IsRecord(k) {
 				t.Errorf("left %s", k)
 			}
 		}

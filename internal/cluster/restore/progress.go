@@ -132,7 +132,7 @@ func describeFailure(err error) string {
 		return "the bucket has snapshots from at least two copies of the cluster, and you must choose one. " +
 			"Set " + urlSetting + " to the URL of its snapshot"
 	case errors.Is(err, offsite.ErrMoved):
-		return "the backups have moved to another location, so the restore block or the recovery kit is outdated"
+		return "the backups have moved to another location, so the restore block or the recovery kit may be outdated"
 	case errors.Is(err, offsite.ErrAmbiguous):
 		return "the bucket has snapshots of several clusters, and you must choose one. " +
 			"Set the restore block's cluster_id (with Helm, server.restore.clusterId), or set " + urlSetting + " to a snapshot's URL"

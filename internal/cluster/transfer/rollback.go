@@ -138,8 +138,8 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	}
 
 	keepsOwnRecord := func(key string) bool {
-		isKeptKey := !foreign && isKeyMaterial(key)
-		return IsMembership(key) || isKeptKey
+		needsOwnKeyring := isKeyMaterial(key) || key == schedule.LocationsKey
+		return IsMembership(key) || (needsOwnKeyring && !foreign)
 	}
 
 	// From here on the restore finishes, even if the client disconnects.

@@ -70,6 +70,19 @@ func TestMovedBackupsLeaveAMarker(t *testing.T) {
 	awaitSelection(t, old, "vault", offsite.ErrMoved)
 }
 
+func TestRollbackAcrossAMoveLeavesAMarker(t *testing.T) {
+	t.Parallel()
+	s, old, next := aloneWithKV(t), s3test.New(t), s3test.New(t)
+	s.configure(bucketSchedule(old.Access))
+	archive := objectAt(old, s.awaitBackup().LastURL)
+	s.configure(bucketSchedule(next.Access))
+	awaitSelection(t, old, "vault", offsite.ErrMoved)
+
+	s.restore(204, "", "snapshot", s.root, archive)
+	awaitSelection(t, next, "vault", offsite.ErrMoved)
+	awaitSelection(t, old, "vault", nil)
+}
+
 func TestDoctorReportsAMissingMarker(t *testing.T) {
 	t.Parallel()
 	s, old, next := aloneWithKV(t), s3test.New(t), s3test.New(t)
