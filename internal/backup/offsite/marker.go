@@ -19,6 +19,9 @@ import (
 // markerPrefix sorts before the snapshots, because backup jobs copy a directory's last file.
 const markerPrefix = "00-moved_"
 
+// markTimeout bounds each request of Mark, because a former bucket may be gone.
+const markTimeout = 20 * time.Second
+
 var markerPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:.*/)?` + markerPrefix + `([A-Za-z0-9-]{1,64})_([0-9a-f]{8})\.json$`)
 })
@@ -82,7 +85,9 @@ func Continues(url, earlierURL string) bool {
 // Mark records that a cluster has left the catalog, and reports false if no marker is needed.
 // newURL is the cluster's first snapshot in the new location. newChange returns [Move.Changes].
 func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange func() (changes.Set, error)) (marked bool, err error) {
-	l, err := c.List(ctx)
+	listing, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+	l, err := c.List(listing)
 	if err != nil {
 		return false, err
 	}
@@ -107,6 +112,8 @@ func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange 
 		return false, err
 	}
 
+	ctx, cancel = context.WithTimeout(ctx, markTimeout)
+	defer cancel()
 	key := fmt.Sprintf("%s%s%s_%s.json", c.prefix, markerPrefix, first.ClusterID, InstallationOf(NewWriterID()))
 	if err := c.store.Put(ctx, key, bytes.NewReader(content), int64(len(content))); err != nil {
 		return false, err

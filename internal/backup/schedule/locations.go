@@ -29,6 +29,8 @@ type storedLocation struct {
 	Left    time.Time   `json:"left,omitzero"`     // when the plan was deleted, or had a snapshot elsewhere
 	Error   string      `json:"error,omitempty"`   // why it has no marker yet
 	Changes changes.Set `json:"changes,omitempty"` // for its marker; see offsite.Move
+	// Stored means that the new location has Changes.
+	Stored bool `json:"stored,omitempty"`
 }
 
 // locationOf returns where p stores its snapshots now.
@@ -123,13 +125,15 @@ func updateLocations(ctx context.Context, store storage.Store, change func(*stor
 	})
 }
 
-// withoutReplicated drops the locations for which a restored cluster has another endpoint. It has not moved:
+// withoutReplicated drops the locations for which a restored cluster's environment has another endpoint. It has not moved:
 // it was restored from a replica, and the original may still run.
 func (all locations) withoutReplicated(plans map[string]Plan) (kept locations) {
 	for i, l := range all {
 		p, exists := plans[l.Schedule]
-		isCurrent := exists && i == all.lastOf(l.Schedule)
-		if !isCurrent || l.isSamePlace(locationOf(l.Schedule, p)) {
+		now := locationOf(l.Schedule, p)
+		usesEnvironment := exists && p.S3 != nil && p.S3.Endpoint == ""
+		isReplicated := usesEnvironment && i == all.lastOf(l.Schedule) && l.url() == now.url() && !l.isSamePlace(now)
+		if !isReplicated {
 			kept = append(kept, l)
 		}
 	}
@@ -164,6 +168,21 @@ func (all locations) with(name string, p Plan, url string) locations {
 // recordLocation records that the plan has stored the snapshot at url.
 func (w *worker) recordLocation(ctx context.Context, url string) error {
 	return updateLocations(ctx, w.Store, func(_ *storage.Tx, all locations) (locations, error) {
+		if i := all.lastOf(w.name); i >= 0 && !all[i].isSamePlace(locationOf(w.name, w.plan)) {
+			w.backlog.add() // this snapshot does not know of the move yet
+		}
 		return all.with(w.name, w.plan, url), nil
 	})
+}
+
+// updateLocation changes the entry of l, if it still exists, and returns it.
+func updateLocation(ctx context.Context, store storage.Store, l storedLocation, change func(*storedLocation)) (storedLocation, error) {
+	err := updateLocations(ctx, store, func(_ *storage.Tx, all locations) (locations, error) {
+		if i := slices.IndexFunc(all, l.isSameEntry); i >= 0 {
+			change(&all[i])
+			l = all[i]
+		}
+		return all, nil
+	})
+	return l, err
 }

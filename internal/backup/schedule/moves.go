@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -208,9 +209,6 @@ func (s *Scheduler) mark(ctx context.Context, m move) error {
 }
 
 func (s *Scheduler) markWith(ctx context.Context, m move) error {
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-
 	catalog, err := m.from.openCatalog()
 	if err != nil {
 		return err
@@ -230,35 +228,36 @@ func (s *Scheduler) markWith(ctx context.Context, m move) error {
 
 // storeMoveChange adds the move's change once, and waits until the new location has it. So a marker never points to older data.
 func (s *Scheduler) storeMoveChange(ctx context.Context, m move) (changes.Set, error) {
-	all, err := loadLocations(ctx, storage.Begin(s.config.Store))
+	store := s.config.Store
+	from, err := updateLocation(ctx, store, m.from, func(*storedLocation) {})
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(all, m.from.isSameEntry); i >= 0 && len(all[i].Changes) > 0 {
-		return all[i].Changes, s.flushPlan(ctx, m.to.Schedule)
+	if from.Stored { // another snapshot for each retry would displace older ones
+		return from.Changes, nil
 	}
 
-	if err := changes.Add(ctx, s.config.Raw(), nil); err != nil {
-		return nil, err
-	}
-	own, err := changes.Load(ctx, s.config.Raw())
-	if err != nil {
-		return nil, err
-	}
-	own = own.Newest(offsite.MaxReceiptChanges)
-
-	err = updateLocations(ctx, s.config.Store, func(_ *storage.Tx, all locations) (locations, error) {
-		if i := slices.IndexFunc(all, m.from.isSameEntry); i >= 0 {
-			all[i].Changes = own
+	if len(from.Changes) == 0 {
+		if err := changes.Add(ctx, s.config.Raw(), nil); err != nil {
+			return nil, err
 		}
-		return all, nil
-	})
-	if err != nil {
-		return nil, err
+		own, err := changes.Load(ctx, s.config.Raw())
+		if err != nil {
+			return nil, err
+		}
+
+		from.Changes = own.Newest(offsite.MaxReceiptChanges)
+		if _, err := updateLocation(ctx, store, from, func(l *storedLocation) { l.Changes = from.Changes }); err != nil {
+			return nil, err
+		}
+		s.recordChange(0)
 	}
 
-	s.recordChange(0)
-	return own, s.flushPlan(ctx, m.to.Schedule)
+	if err := s.flushPlan(ctx, m.to.Schedule); err != nil {
+		return nil, fmt.Errorf("store a snapshot in the new location first: %w", err)
+	}
+	_, err = updateLocation(ctx, store, from, func(l *storedLocation) { l.Stored = true })
+	return from.Changes, err
 }
 
 // recordMark forgets the location, or stores the first failure to mark it.

@@ -158,6 +158,13 @@ func TestRestoreFromAReplicaIsNoMove(t *testing.T) {
 	if all := recordIn(drill, "https://new.test"); len(all) != 2 {
 		t.Errorf("a later move is not recorded: %+v", all)
 	}
+
+	moved := m.restore(m.saveByHand(m.production))
+	plan.PathPrefix = "next"
+	save(t, moved.store, "local", plan)
+	if all := recordIn(moved, "https://production.test"); len(all) != 2 {
+		t.Errorf("a move right after the restore is not recorded: %+v", all)
+	}
 }
 
 func TestMoveIsOneChangeThatTheNewLocationHas(t *testing.T) {
@@ -172,11 +179,15 @@ func TestMoveIsOneChangeThatTheNewLocationHas(t *testing.T) {
 		before := status().Bucket.Last
 		m := move{from: left, to: storedLocation{Schedule: "local"}}
 		first, firstErr := c.scheduler.storeMoveChange(t.Context(), m)
+		c.scheduler.recordChange(0)
 		retry, retryErr := c.scheduler.storeMoveChange(t.Context(), m)
 		if err := errors.Join(firstErr, retryErr); err != nil {
 			t.Fatal(err)
 		}
 
+		if c.count() != 2 {
+			t.Errorf("%d snapshots, want one for the interval and one for the move", c.count())
+		}
 		if stored := status().Bucket.Last; stored == before || first.Last() != stored || retry.Last() != stored {
 			t.Errorf("the new location has %v, the marker %v, and its retry %v", stored, first.Last(), retry.Last())
 		}
