@@ -66,7 +66,7 @@ func (f fixture) state() (saved []byte, values map[string]string) {
 	f.must(err)
 	values = map[string]string{}
 	f.must(raftstore.ReadPairs(stream, func(key string, value []byte) error {
-		if !slices.Contains([]string{"core/clock", "core/leader", "core/key-usage"}, key) && !changes.IsRecord(key) {
+		if !slices.Contains([]string{"core/clock", "core/leader", "core/key-usage", "core/last-restore"}, key) && !changes.IsRecord(key) {
 			values[key] = string(value)
 		}
 		return nil
