@@ -177,6 +177,9 @@ func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
 func formatReport(r doctor.Report) string {
 	const indent = "          "
 	lines := []string{r.Summary, ""}
+	if r.Restore != "" {
+		lines = []string{r.Summary, r.Restore, ""}
+	}
 	printed := map[string]bool{"vault operator doctor": true} // do not suggest the command that is running
 
 	for _, c := range r.Checks {

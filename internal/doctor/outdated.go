@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// showRestoreFor is how long the report's summary describes a restore.
+	// showRestoreFor is how long the report describes a restore.
 	showRestoreFor = 7 * 24 * time.Hour
 	// warnOfRestoreFor is short, because the owner may have chosen the old snapshot, and a warning stops the heartbeat.
 	warnOfRestoreFor = 24 * time.Hour
@@ -32,11 +32,10 @@ func (r Restore) describe(now time.Time) string {
 	return text + ", which was then " + duration(r.Restored.Sub(r.Taken)) + " old."
 }
 
-// WithRestore adds a recent restore to the summary, which is shown whatever the findings are.
-// The summary stays one line, because released CLIs quote one with a line break.
+// WithRestore describes a recent restore, whatever the findings are.
 func (r Report) WithRestore(last Restore) Report {
 	if last.isWithin(showRestoreFor, r.CheckedAt) {
-		r.Summary += " " + last.describe(r.CheckedAt)
+		r.Restore = last.describe(r.CheckedAt)
 	}
 	return r
 }

@@ -23,12 +23,9 @@ func TestRestoredSnapshotsAge(t *testing.T) {
 		f.LastRestore = Restore{Taken: f.Now.Add(-c.ago - c.age), Restored: f.Now.Add(-c.ago)}
 
 		r := Evaluate(f)
-		_, line, _ := strings.Cut(r.Summary, ". The data was restored")
-		if strings.Contains(r.Summary, "\n") {
-			t.Errorf("the CLI would quote %q", r.Summary)
-		}
+		line := r.Restore
 		if codes(r) != c.codes || !strings.Contains(line, c.summary) || (line == "") != (c.summary == "") {
-			t.Errorf("%+v: got %q, %q", c, codes(r), r.Summary)
+			t.Errorf("%+v: got %q, %q", c, codes(r), line)
 		}
 	}
 }

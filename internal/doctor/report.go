@@ -46,6 +46,7 @@ func worse(a, b Status) Status {
 type Report struct {
 	Status    Status    `json:"status" help:"The worst status of all checks, where accepted counts as ok. It is development on a development server, and trial in trial mode."`
 	Summary   string    `json:"summary"`
+	Restore   string    `json:"restore,omitempty" help:"For a week after a restore or rollback, a sentence with the age of its snapshot."`
 	CheckedAt time.Time `json:"checked_at"`
 	Checks    []Check   `json:"checks"`
 }

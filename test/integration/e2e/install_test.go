@@ -63,7 +63,7 @@ func TestInstall(t *testing.T) {
 	password := g.logIn(t)
 	awaitFindings(t, g.pods)
 	g.terminal.ReplyTo(regexp.MustCompile(`Password \(will be hidden\): $`), func() string { return password })
-	g.follow(t, "Log in", []expectation{{prints: []string{loggedIn, noProblems}}})
+	g.follow(t, "Log in", []expectation{{prints: []string{loggedIn, noProblems, `^The data was restored .* old\.$`}}})
 }
 
 // emptyClusterGuide starts a Kubernetes cluster that has only the images, the bucket and the application's namespace.

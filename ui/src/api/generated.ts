@@ -633,6 +633,8 @@ export interface components {
             /** Format: date-time */
             checked_at: string;
             checks: components["schemas"]["DoctorCheck"][];
+            /** @description For a week after a restore or rollback, a sentence with the age of its snapshot. */
+            restore?: string;
             /** @description The worst status of all checks, where accepted counts as ok. It is development on a development server, and trial in trial mode. */
             status: string;
             summary: string;

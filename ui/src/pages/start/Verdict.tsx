@@ -71,6 +71,7 @@ export function Verdict() {
         ) : (
           <Loading what="Checking" />
         )}
+        {report?.restore && <p>{withTimes(report.restore)}</p>}
       </header>
       {checks.map((check) => hasFindings(check) && <Findings key={check.id} check={check} />)}
       {affected.length > 0 && (
