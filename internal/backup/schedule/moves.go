@@ -256,7 +256,9 @@ func (s *Scheduler) storeMoveChange(ctx context.Context, m move) (changes.Set, e
 	if err := s.flushPlan(ctx, m.to.Schedule); err != nil {
 		return nil, fmt.Errorf("store a snapshot in the new location first: %w", err)
 	}
-	_, err = updateLocation(ctx, store, from, func(l *storedLocation) { l.Stored = true })
+
+	// If the plan has moved back meanwhile, the entry is a new one without changes. The marker is then obsolete from the start.
+	_, err = updateLocation(ctx, store, from, func(l *storedLocation) { l.Stored = len(l.Changes) > 0 })
 	return from.Changes, err
 }
 

@@ -193,3 +193,17 @@ func TestMoveIsOneChangeThatTheNewLocationHas(t *testing.T) {
 		}
 	})
 }
+
+func TestMoveBackDuringTheMovesSnapshot(t *testing.T) {
+	planned(t, nil, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, _ func() Status) {
+		time.Sleep(time.Minute)
+
+		// The snapshot goes to the location that was left, as it does after a move back.
+		here := storedLocation{Schedule: "local", PathPrefix: dir}
+		for range 2 {
+			if marker, err := c.scheduler.storeMoveChange(t.Context(), move{here, here}); err != nil || len(marker) == 0 {
+				t.Fatalf("the marker has the changes %v: %v", marker, err)
+			}
+		}
+	})
+}
