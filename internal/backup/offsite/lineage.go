@@ -42,8 +42,10 @@ func (l Lineage) HasForkOf(w Writer) bool {
 
 // HasNews reports whether l has a snapshot that w has not found obsolete in an earlier upload.
 func (l Lineage) HasNews(w Writer) bool {
-	self := w.asSnapshot(nil)
-	return slices.ContainsFunc(l, func(h head) bool { return !self.names(h) })
+	return slices.ContainsFunc(l, func(h head) bool {
+		index, ok := w.Supersedes[h.Installation()] // the highest in any location
+		return !ok || index < h.newestIndex
+	})
 }
 
 // UsesBranch reports whether the node with that branch has uploaded one of the snapshots.

@@ -47,8 +47,10 @@ func (l Lineage) Judge(w Writer, own changes.Set) Verdict {
 func (l Lineage) All() (all changes.Set, indexes map[string]uint64) {
 	indexes = map[string]uint64{}
 	for _, h := range slices.Backward(l) {
-		all = append(all, h.Changes()...)
 		indexes[h.Installation()] = h.newestIndex
+		if isUnreadMarker := h.Move != nil && h.Receipt == nil; !isUnreadMarker { // it has no time or index to stand for it
+			all = append(all, h.Changes()...)
+		}
 	}
 	return all, indexes
 }

@@ -83,3 +83,11 @@ func TestLargestReceiptFits(t *testing.T) {
 		t.Errorf("%d bytes, %v", len(content), err)
 	}
 }
+
+// Otherwise a schedule without on_change would upload every hour.
+func TestSnapshotBelowThatOfAnotherLocationIsNoNews(t *testing.T) {
+	l := Lineage{last("lost", 10, 1, Receipt{})}
+	if l.HasNews(Writer{Supersedes: indexes{"lost": 12}}) || !l.HasNews(Writer{Supersedes: indexes{"lost": 9}}) {
+		t.Error("only a snapshot above the superseded index is news")
+	}
+}

@@ -168,7 +168,9 @@ func (all locations) with(name string, p Plan, url string) locations {
 // recordLocation records that the plan has stored the snapshot at url.
 func (w *worker) recordLocation(ctx context.Context, url string) error {
 	return updateLocations(ctx, w.Store, func(_ *storage.Tx, all locations) (locations, error) {
-		if i := all.lastOf(w.name); i >= 0 && !all[i].isSamePlace(locationOf(w.name, w.plan)) {
+		i := all.lastOf(w.name)
+		hasMoved := i >= 0 && !all[i].isSamePlace(locationOf(w.name, w.plan))
+		if hasMoved && w.plan.OnChange > 0 {
 			w.backlog.add() // this snapshot does not know of the move yet
 		}
 		return all.with(w.name, w.plan, url), nil
