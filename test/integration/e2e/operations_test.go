@@ -394,7 +394,7 @@ func recoveryRunbooks() []runbook {
 			{"Save a snapshot to a file", "vault operator raft snapshot save backup.snap", []string{`^Cluster ID +\S+$`}, alsoType("vault kv put secret/canary sings=no", `^Success!`)},
 			{directory, "vault write sys/storage/raft/snapshot-auto/config/daily storage_type=local path_prefix=/var/backups/strongroom interval=24h retain=7", []string{`^Success! `}, nil},
 			{directory, "vault read sys/storage/raft/snapshot-auto/status/daily", []string{`^consecutive_errors +0$`, `^last_snapshot_url +\S*/vault-snapshot\S+$`}, nil},
-			{"Roll back a running cluster", "vault operator raft snapshot restore backup.snap", []string{nothing}, checkCanary},
+			{"Roll back a running cluster", "vault operator raft snapshot restore backup.snap", []string{`\AThe restored snapshot was taken at .* ago\.\s*\z`}, checkCanary},
 			{newCluster, "vault operator raft snapshot restore -address=https://new-0.example.com:8200 backup.snap", []string{`the server is sealed now`}, nil},
 			unsealBlock(newCluster, "new-0"),
 			{newCluster, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
