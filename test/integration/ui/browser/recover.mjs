@@ -29,13 +29,14 @@ export async function destroyed() {
   await api('POST', `${auto}/config/rescue`, planFor(setting.buckets.good, 'rescue'))
   try {
     await until('a snapshot is in the bucket', async () => (await api('GET', `${auto}/status/rescue`)).data.last_snapshot_url)
-    const [{ created }] = (await api('GET', `${auto}/snapshots/rescue`)).data.snapshots
+    // A schedule that replaces a deleted one takes a second snapshot, so use the oldest.
+    const { created } = (await api('GET', `${auto}/snapshots/rescue`)).data.snapshots.at(-1)
     const page = await enter(keys.root, '/secrets/secret%2F/show/lost/db')
     await click(page, 'button', 'More about this secret')
     await click(page, 'menuitem', 'Destroy this version…')
     await confirm(page, 'Destroy')
     await click(page, 'link', 'Recover it from a snapshot')
-    const loadIt = page.getByRole('button', { name: /^Load the snapshot of/ })
+    const loadIt = page.getByRole('button', { name: /^Load the snapshot of/ }).last()
     await loadIt.waitFor()
     await wideAndNarrow(page, 'recover-choose')
     await loadIt.click()
