@@ -131,7 +131,8 @@ func serverConfig(c *call) string {
 // unsealPair tries the auto seals in serverConfig, unless the user has supplied keys. Then it uses, or asks for, the user's keys.
 func unsealPair(ctx context.Context, c *call, a, b *verify.Snapshot, keys *snapshotKeys, serverConfig string) error {
 	hasAutoSeal := a.Seal.Auto() || b.Seal.Auto()
-	if serverConfig != "" && hasAutoSeal && !c.given("key-file", "config") {
+	canUseServerSeal := serverConfig != "" && hasAutoSeal
+	if canUseServerSeal && !c.given("key-file", "config") {
 		err := verify.UnsealBoth(ctx, a, b, func(snap *verify.Snapshot) error { return unsealWithAnySeal(ctx, c, snap, serverConfig) })
 		if err == nil {
 			return nil

@@ -47,7 +47,8 @@ func (f Facts) isRecommended(s Schedule) bool {
 }
 
 func (f Facts) checkWeakened(c *Check, s Schedule) {
-	if s.Bucket == "" || len(s.Shortfall.Settings) == 0 || !f.isRecommended(s) {
+	isWeakened := s.Bucket != "" && len(s.Shortfall.Settings) > 0
+	if !isWeakened || !f.isRecommended(s) {
 		return
 	}
 

@@ -45,7 +45,8 @@ func loadPlans(ctx context.Context, tx *storage.Tx) (map[string]Plan, error) {
 func (all locations) inUse(plans map[string]Plan) (used locations) {
 	for i, l := range all {
 		p, exists := plans[l.Schedule]
-		if exists && i == all.lastOf(l.Schedule) && l.isSamePlace(locationOf(l.Schedule, p)) {
+		isLatest := exists && i == all.lastOf(l.Schedule)
+		if isLatest && l.isSamePlace(locationOf(l.Schedule, p)) {
 			used = append(used, l)
 		}
 	}
@@ -197,7 +198,8 @@ func (all locations) tidy(plans map[string]Plan, now time.Time) (kept locations)
 func (s *Scheduler) mark(ctx context.Context, m move) error {
 	err := s.markWith(ctx, m)
 	isRefused := errors.Is(err, bucket.ErrCredentials) || errors.Is(err, bucket.ErrPermission)
-	if !isRefused || m.from.S3 == nil || m.from.address() != m.to.address() {
+	isSameService := m.from.S3 != nil && m.from.address() == m.to.address()
+	if !isRefused || !isSameService {
 		return err
 	}
 

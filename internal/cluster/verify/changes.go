@@ -113,7 +113,8 @@ func (s *side) stripLogins(r *record) (isChange bool) {
 	}
 
 	area, id, rest := splitKey(r.key)
-	if area == "mount" && s.mounts[id].Type == "approle" && strings.HasPrefix(rest, "secret/") {
+	isAppRole := area == "mount" && s.mounts[id].Type == "approle"
+	if isAppRole && strings.HasPrefix(rest, "secret/") {
 		r.value = nil // only the remaining uses of a secret ID can change
 	}
 	if area != "ns" {

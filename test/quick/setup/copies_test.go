@@ -55,7 +55,7 @@ vault operator rotate`+backup)
 		t.Fatal(err)
 	}
 	lost.awaitLogin(t, kit)
-	lost.run(t, "vault kv put secret/app v=long-other-value\n"+snapshotCommand+"backup recommended || true")
+	lost.run(t, "vault kv put secret/app v=long-other-value\n"+snapshotCommand+"backup recommended")
 	_ = lost.Nodes[0].Terminate()
 
 	waiting := newPod(t, s3.Access, "1")
