@@ -183,14 +183,14 @@ func TestVeryOldVolumeBlocksNoRestore(t *testing.T) {
 	})
 }
 
-func TestNoWriteAndNoWaitingSettlesTwoHistories(t *testing.T) {
+func TestOnlyAResumeSettlesTwoHistories(t *testing.T) {
 	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, status func() Status) {
 		production.backUp(t)
 		runClone(t, store)
 
-		for range 10 {
+		for range 3 { // TestSelectRefusesConcurrentInstallations covers waiting
 			changeData(t, store)
-			time.Sleep(day)
+			production.backUp(t)
 		}
 		wantRestore(t, dir, "")
 		if st := status(); !strings.Contains(st.LastError, "resume/local") {
