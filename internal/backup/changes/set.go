@@ -23,7 +23,7 @@ func Untracked(created time.Time, index uint64) Change {
 }
 
 // Set has the changes that the data contains, or that the owner has discarded, oldest first.
-// Whoever has its last change has all of them, so a Set may omit old ones.
+// Data that has the last change has all the others, so a Set may omit old ones.
 type Set []Change
 
 // Last returns the zero Change if s is empty.

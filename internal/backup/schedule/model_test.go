@@ -102,7 +102,7 @@ func (m *model) write(c *machine) {
 	m.must(c.store.Apply(m.t.Context(), storage.Batch{Writes: []storage.Write{c.branch.Mark()}}))
 }
 
-// logIn adds a Raft entry that is no change, and returns its index.
+// logIn adds a Raft entry that does not count as a change, and returns its index.
 func (m *model) logIn(c *machine) uint64 {
 	m.must(c.store.Apply(m.t.Context(), storage.Batch{Writes: []storage.Write{{Key: "token"}}}))
 	index, err := c.store.Version(m.t.Context(), "token")
