@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/tcpport"
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
@@ -101,7 +102,7 @@ func Listen(cfg Config) (*Listener, error) {
 	if cfg.ReadIndex == nil {
 		cfg.ReadIndex = func(context.Context) (storage.ReadIndex, error) { return storage.ReadIndex{}, ErrNotLeading }
 	}
-	tcp, err := net.Listen("tcp", cfg.Listen)
+	tcp, err := tcpport.Listen(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: listen: %w", err)
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/strongroom/strongroom/internal/tcpport"
 	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )
@@ -96,7 +96,7 @@ func bind(l Listener) (net.Listener, error) {
 	if l.Socket != nil {
 		return socket.Listen(l.Address, *l.Socket)
 	}
-	ln, err := new(net.ListenConfig).Listen(context.Background(), "tcp", bindable(l.Address))
+	ln, err := tcpport.Listen(bindable(l.Address))
 	if err != nil {
 		return nil, fmt.Errorf("%w; is another server running there? Stop it, or set another address in listener \"tcp\"", err)
 	}

@@ -1,13 +1,13 @@
 package apiproxy
 
 import (
-	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
 	"sync/atomic"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/tcpport"
 	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )
@@ -16,7 +16,7 @@ func listen(l config.Listener) (listener net.Listener, err error) {
 	if l.Network == "unix" {
 		listener, err = socket.Listen(l.Address, l.Socket)
 	} else {
-		listener, err = new(net.ListenConfig).Listen(context.Background(), l.Network, l.Address)
+		listener, err = tcpport.Listen(l.Address)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %w", l.Address, err)

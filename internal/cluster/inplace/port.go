@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
+	"github.com/strongroom/strongroom/internal/tcpport"
 )
 
 // Until a node is in the new cluster, it serves the in-place import protocol on its cluster port. Peers connect to the address
@@ -97,7 +98,7 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 	if err != nil {
 		return nil, err
 	}
-	listener, err := tls.Listen("tcp", address, config)
+	listener, err := tcpport.Listen(address)
 	if err != nil {
 		return nil, fmt.Errorf("cluster port: %w", err)
 	}
@@ -129,7 +130,7 @@ func (v *Volume) Listen(address string, self LocalNode, join func(ctx context.Co
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		server.Serve(listener) // Serve closes the listener before returning
+		server.Serve(tls.NewListener(listener, config)) // Serve closes the listener before returning
 	}()
 	return func() {
 		server.Close()
