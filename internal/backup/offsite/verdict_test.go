@@ -91,3 +91,16 @@ func TestSnapshotBelowThatOfAnotherLocationIsNoNews(t *testing.T) {
 		t.Error("only a snapshot above the superseded index is news")
 	}
 }
+
+// Unreadable markers have no time or index, so one change would stand for all of them, even for later ones.
+func TestDiscardingAnUnreadableMarkerSparesTheNext(t *testing.T) {
+	marker := func(installation string) head {
+		return head{Snapshot: Snapshot{Key: installation, WriterID: installation + "-1", Move: new(Move)}}
+	}
+	own, superseded := Lineage{marker("first")}.All()
+
+	verdict := Lineage{marker("second"), marker("first")}.Judge(Writer{ID: "prod-1", Supersedes: superseded}, own)
+	if len(verdict.Rivals) != 1 || verdict.Rivals[0].Key != "second" {
+		t.Errorf("the rivals are %v, want only the second marker", verdict.Rivals)
+	}
+}
