@@ -234,9 +234,10 @@ func (c *comparison) compare(a, b *record) {
 	r := cmp.Or(b, a)
 	isEqual := a != nil && b != nil && subtle.ConstantTimeCompare(a.value, b.value) == 1
 	isListed := c.secrets[r.secret] != nil
+	hasDifference := isListed || !isEqual
 
 	switch {
-	case r.part == kvSecret && (isListed || !isEqual):
+	case r.part == kvSecret && hasDifference:
 		if a != nil {
 			c.secret(a.secret).A = stateOf(a)
 		}

@@ -116,7 +116,8 @@ func (b *Barrier) Tend(ctx context.Context) (int, error) {
 
 	isUsedUp := u.Count+pending >= p.MaxOperations
 	isOutdated := p.Interval > 0 && time.Since(r.installed).Abs() >= p.Interval // a clock that was ahead may have dated the key
-	if p.Enabled && (isUsedUp || isOutdated) {
+	isDue := isUsedUp || isOutdated
+	if p.Enabled && isDue {
 		if _, err := b.Rotate(ctx); err != nil {
 			return 0, err
 		}
