@@ -40,12 +40,10 @@ func (l Lineage) HasForkOf(w Writer) bool {
 	return slices.ContainsFunc(l, func(h head) bool { return h.Receipt != nil && h.Receipt.ForkedFrom == w.ID })
 }
 
-// HasNews reports whether l has a snapshot that w has not found obsolete in an earlier upload.
-func (l Lineage) HasNews(w Writer) bool {
-	return slices.ContainsFunc(l, func(h head) bool {
-		index, ok := w.Supersedes[h.Installation()] // the highest in any location
-		return !ok || index < h.newestIndex
-	})
+// HasNews reports whether l has a snapshot that a receipt with that [Receipt.Supersedes] does not name.
+func (l Lineage) HasNews(supersedes map[string]uint64) bool {
+	last := Snapshot{Receipt: &Receipt{Supersedes: supersedes}}
+	return slices.ContainsFunc(l, func(h head) bool { return !last.names(h) })
 }
 
 // UsesBranch reports whether the node with that branch has uploaded one of the snapshots.

@@ -84,14 +84,6 @@ func TestLargestReceiptFits(t *testing.T) {
 	}
 }
 
-// Otherwise a schedule without on_change would upload every hour.
-func TestSnapshotBelowThatOfAnotherLocationIsNoNews(t *testing.T) {
-	l := Lineage{last("lost", 10, 1, Receipt{})}
-	if l.HasNews(Writer{Supersedes: indexes{"lost": 12}}) || !l.HasNews(Writer{Supersedes: indexes{"lost": 9}}) {
-		t.Error("only a snapshot above the superseded index is news")
-	}
-}
-
 // Unreadable markers have no time or index, so one change would stand for all of them, even for later ones.
 func TestDiscardingAnUnreadableMarkerSparesTheNext(t *testing.T) {
 	marker := func(installation string) head {

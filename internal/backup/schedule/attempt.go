@@ -73,6 +73,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 	}
 
 	a.history.Last = a.changes.Last()
+	a.history.Supersedes = a.judge().Supersedes
 	a.recordVerdict()
 	if warning := a.history.Warning(a.name); warning != "" {
 		a.Logger.Warn(warning, "name", a.name)

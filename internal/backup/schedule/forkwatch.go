@@ -77,7 +77,7 @@ func (a *attempt) needsSnapshot(lastURL string) bool {
 	// The last snapshot of a local plan may be on another node.
 	isGone := a.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
 	// A restore that meets another copy must know this cluster's changes.
-	hidesChange := a.lineage.HasNews(a.writer) && !h.hasStored(a.changes)
+	hidesChange := a.lineage.HasNews(h.Supersedes) && !h.hasStored(a.changes)
 	// A very old copy has returned, and the last receipt does not reach back to it.
 	byReceipt := a.lineage.Judge(a.self(), a.changes.Newest(offsite.MaxReceiptChanges))
 	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)

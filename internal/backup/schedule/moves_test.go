@@ -207,3 +207,17 @@ func TestMoveBackDuringTheMovesSnapshot(t *testing.T) {
 		}
 	})
 }
+
+func TestMoveLeavesNothingPendingWithoutOnChange(t *testing.T) {
+	planned(t, nil, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
+		time.Sleep(time.Minute)
+		p := c.report(t).Plan
+		p.PathPrefix = dir + "-new"
+		save(t, store, "local", p)
+
+		time.Sleep(time.Minute)
+		if st := status(); !strings.Contains(st.LastURL, p.PathPrefix) || !st.Changed.IsZero() {
+			t.Errorf("the last snapshot is %s, and a change is pending since %v", st.LastURL, st.Changed)
+		}
+	})
+}

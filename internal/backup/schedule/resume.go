@@ -20,6 +20,7 @@ func (s *Scheduler) Resume(ctx context.Context, name string) error {
 		return err
 	}
 
+	defer s.suspectForks() // the other plans may have snapshots of the discarded copies
 	for {
 		w, err := s.awaitWorker(ctx, name)
 		if err != nil {
@@ -30,6 +31,13 @@ func (s *Scheduler) Resume(ctx context.Context, name string) error {
 		if !errors.Is(err, errWorkerStopped) { // otherwise try the plan's next worker
 			return err
 		}
+	}
+}
+
+// suspectForks makes a listing due for every plan.
+func (s *Scheduler) suspectForks() {
+	for _, w := range *s.workers.Load() {
+		w.forkSuspected.Store(true)
 	}
 }
 

@@ -39,3 +39,55 @@ func TestResumeIsNotPostponed(t *testing.T) {
 		}
 	})
 }
+
+// withCloneInTwoPlans runs f after a changed clone has uploaded to "local", and then, at a higher index, to "other".
+func withCloneInTwoPlans(t *testing.T, f func(t *testing.T, dir string, production *fakeCluster, store storage.Store)) {
+	planned(t, func(p *Plan) { p.Interval = day }, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		save(t, store, "other", Plan{Interval: day, Retain: 3, PathPrefix: dir + "-other", FilePrefix: "p"})
+		time.Sleep(time.Minute)
+
+		volume := cloneStore(t, store)
+		changeData(t, volume)
+		clone := boot(t, volume)
+		clone.backUp(t)
+		if _, err := clone.scheduler.SnapshotNow(t.Context(), "other"); err != nil {
+			t.Fatal(err)
+		}
+		clone.stop()
+
+		changeData(t, store)
+		f(t, dir, production, store)
+	})
+}
+
+// Otherwise a restore from the first plan's location would take the discarded snapshot, or ask again.
+func TestResumeOfOnePlanReachesTheOthers(t *testing.T) {
+	for name, hasStoredChange := range map[string]bool{"behind": false, "split": true} {
+		t.Run(name, func(t *testing.T) {
+			withCloneInTwoPlans(t, func(t *testing.T, dir string, production *fakeCluster, _ storage.Store) {
+				if hasStoredChange {
+					production.backUp(t)
+				}
+				if err := production.scheduler.Resume(t.Context(), "other"); err != nil {
+					t.Fatal(err)
+				}
+
+				time.Sleep(time.Minute)
+				wantRestore(t, dir, production.report(t).Status.LastURL)
+			})
+		})
+	}
+}
+
+func TestDiscardedSnapshotsCauseNoFurtherUploads(t *testing.T) {
+	withCloneInTwoPlans(t, func(t *testing.T, _ string, production *fakeCluster, store storage.Store) {
+		if err := production.scheduler.Resume(t.Context(), "other"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		uploads := production.count()
+		changeData(t, store)
+		production.wantAfter(t, 2*forkCheckEvery, uploads, 0)
+	})
+}
