@@ -168,14 +168,20 @@ func Inherit(ctx context.Context, raw storage.Store, other Set) error {
 
 // Add records a change that no Branch has marked. That change has replaced or discarded those in other.
 func Add(ctx context.Context, raw storage.Store, other Set) error {
+	mark := storage.Batch{Writes: []storage.Write{NewBranch().Mark()}, Routine: true}
+
 	// The mark goes first. Without it, two copies that have discarded each other would look equal.
-	if err := raw.Apply(ctx, storage.Batch{Writes: []storage.Write{NewBranch().Mark()}, Routine: true}); err != nil {
+	if err := raw.Apply(ctx, mark); err != nil {
 		return err
 	}
 	if len(other) == 0 {
 		return nil
 	}
-	return Inherit(ctx, raw, other)
+
+	if err := Inherit(ctx, raw, other); err != nil {
+		return err
+	}
+	return raw.Apply(ctx, mark) // otherwise a snapshot from between the two commits would seem to have everything
 }
 
 // CatchUp adds a change if the cluster is new, an earlier release was active, or the seal was migrated without an active node.

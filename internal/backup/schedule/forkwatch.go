@@ -78,9 +78,13 @@ func (a *attempt) needsSnapshot(lastURL string) bool {
 	isGone := a.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
 	// A restore that meets another copy must know this cluster's changes.
 	hidesChange := a.lineage.HasNews(h.Supersedes) && !h.hasStored(a.changes)
-	// A very old copy has returned, and the last receipt does not reach back to it.
-	byReceipt := a.lineage.Judge(a.self(), a.changes.Newest(offsite.MaxReceiptChanges))
+
+	// The cluster knows that a snapshot is obsolete, but the last receipt in this location does not prove it.
+	asStored := a.self()
+	asStored.Supersedes = h.Supersedes
+	byReceipt := a.lineage.Judge(asStored, a.changes.Newest(offsite.MaxReceiptChanges))
 	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)
+
 	return a.sharesWriter() || isGone || hidesChange || lacksProof
 }
 

@@ -1,10 +1,14 @@
 package schedule
 
 import (
+	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/backup/changes"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
@@ -89,5 +93,64 @@ func TestDiscardedSnapshotsCauseNoFurtherUploads(t *testing.T) {
 		uploads := production.count()
 		changeData(t, store)
 		production.wantAfter(t, 2*forkCheckEvery, uploads, 0)
+	})
+}
+
+// The writer keeps one index for each copy, although each location has its own.
+func TestVeryOldCopyCausesNoUploadsOfAnIdleCluster(t *testing.T) {
+	withCloneInTwoPlans(t, func(t *testing.T, dir string, production *fakeCluster, store storage.Store) {
+		if err := production.scheduler.Resume(t.Context(), "other"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		for range 2 * offsite.MaxReceiptChanges {
+			changeData(t, store)
+		}
+		newest := production.backUp(t).LastURL
+
+		production.wantAfter(t, 2*forkCheckEvery, production.count(), 0)
+		wantRestore(t, dir, newest)
+	})
+}
+
+// afterMark calls a function after the next commit that has only a mark.
+type afterMark struct {
+	storage.Store
+	next atomic.Pointer[func()]
+}
+
+func (s *afterMark) Apply(ctx context.Context, b storage.Batch) error {
+	err := s.Store.Apply(ctx, b)
+	isMark := len(b.Writes) == 1 && changes.IsRecord(b.Writes[0].Key)
+	if !isMark {
+		return err
+	}
+
+	if f := s.next.Swap(nil); f != nil {
+		(*f)()
+	}
+	return err
+}
+
+func TestSnapshotInTheMiddleOfAResumeIsOutdated(t *testing.T) {
+	withCloneInTwoPlans(t, func(t *testing.T, dir string, production *fakeCluster, store storage.Store) {
+		watched := &afterMark{Store: store}
+		production.restart(t, watched)
+		time.Sleep(time.Minute)
+
+		var early Status
+		backUp := func() { early, _ = production.scheduler.SnapshotNow(t.Context(), "local") }
+		watched.next.Store(&backUp)
+		if err := production.scheduler.Resume(t.Context(), "other"); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Minute)
+		newest := production.report(t).Status.LastURL
+		if early.LastURL == "" || newest == early.LastURL {
+			t.Fatalf("the snapshot during the resume is %q, and the newest is %q", early.LastURL, newest)
+		}
+		wantRestore(t, dir, newest)
 	})
 }

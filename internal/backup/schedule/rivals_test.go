@@ -162,6 +162,11 @@ func TestOldVolumeCountsOnlyAfterAChange(t *testing.T) {
 
 // A receipt lists only the newest branches.
 func TestVeryOldVolumeBlocksNoRestore(t *testing.T) {
+	t.Run("one plan", func(t *testing.T) { testVeryOldVolume(t, false) })
+	t.Run("another plan has found it", func(t *testing.T) { testVeryOldVolume(t, true) })
+}
+
+func testVeryOldVolume(t *testing.T, isKnownElsewhere bool) {
 	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, status func() Status) {
 		production.backUp(t)
 		volume := cloneStore(t, store)
@@ -177,6 +182,19 @@ func TestVeryOldVolumeBlocksNoRestore(t *testing.T) {
 		clone := boot(t, volume)
 		clone.backUp(t)
 		clone.stop()
+
+		if isKnownElsewhere { // a restore from here cannot see that plan's receipt
+			listing, err := offsite.OpenDirectory(dir).List(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			old := listing.Snapshots[0]
+			supersede := func(w *writer) { w.Supersedes = map[string]uint64{old.Installation(): old.Index} }
+			if _, err := updateWriter(t.Context(), store, supersede); err != nil {
+				t.Fatal(err)
+			}
+		}
 
 		time.Sleep(forkCheckEvery + time.Minute)
 		wantRestore(t, dir, status().LastURL)
