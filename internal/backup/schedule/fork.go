@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
@@ -51,6 +52,7 @@ func (a *attempt) compare(ctx context.Context) error {
 		return err
 	}
 	a.writer = w.forPlan(clusterID, a.name)
+	a.writer.Supersedes = a.supersededHere(w)
 	a.uploads = w.ledger(a.name)
 
 	a.unrecorded, err = unrecorded(ctx, a.Store, a.listing.Uploads()...)
@@ -68,6 +70,20 @@ func (a *attempt) compare(ctx context.Context) error {
 		a.history.Unchecked = err.Error()
 	}
 	return nil
+}
+
+// supersededHere returns the indexes of w for this location. w keeps only each installation's highest, which may be another plan's.
+func (a *attempt) supersededHere(w writer) map[string]uint64 {
+	indexes := map[string]uint64{}
+	maps.Copy(indexes, w.Supersedes)
+	maps.Copy(indexes, a.history.Supersedes)
+
+	for _, s := range a.listing.Uploads() {
+		if highest, ok := w.Supersedes[s.Installation()]; ok && highest == s.Index {
+			indexes[s.Installation()] = highest
+		}
+	}
+	return indexes
 }
 
 // self returns the writer for comparisons. It has no ID if another cluster has uploaded with that.

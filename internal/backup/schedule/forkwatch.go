@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -74,18 +75,27 @@ func (w *worker) withListing(ctx context.Context, h *history, f func(context.Con
 func (a *attempt) needsSnapshot(lastURL string) bool {
 	h := a.history
 
-	// The last snapshot of a local plan may be on another node.
-	isGone := a.plan.S3 != nil && !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
+	// The last snapshot of a local plan may be on another node. That matters only if other installations have snapshots here.
+	isListed := slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.URL == lastURL })
+	mustBeListed := a.plan.S3 != nil || len(*a.lineage) > 0
+	isGone := mustBeListed && !isListed
+
 	// A restore that meets another copy must know this cluster's changes.
 	hidesChange := a.lineage.HasNews(h.Supersedes) && !h.hasStored(a.changes)
 
-	// The cluster knows that a snapshot is obsolete, but the last receipt in this location does not prove it.
-	asStored := a.self()
-	asStored.Supersedes = h.Supersedes
-	byReceipt := a.lineage.Judge(asStored, a.changes.Newest(offsite.MaxReceiptChanges))
-	lacksProof := len(byReceipt.Rivals) > len(h.Rivals)
+	return a.sharesWriter() || isGone || hidesChange || a.lacksProof()
+}
 
-	return a.sharesWriter() || isGone || hidesChange || lacksProof
+// lacksProof reports whether a new receipt would prove a snapshot obsolete that the last receipt in this location does not.
+func (a *attempt) lacksProof() bool {
+	if maps.Equal(a.judge().Supersedes, a.history.Supersedes) {
+		return false
+	}
+
+	asStored := a.self()
+	asStored.Supersedes = a.history.Supersedes
+	byReceipt := a.lineage.Judge(asStored, a.changes.Newest(offsite.MaxReceiptChanges))
+	return len(byReceipt.Rivals) > len(a.history.Rivals)
 }
 
 // RecheckRivals updates each status that names a rival, or whose rehearsal has failed, so that a report offers current snapshots.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 // runClone lets a copy of the store change something and take one snapshot, and returns its URL.
@@ -62,4 +63,24 @@ func TestIdlePlanNoticesAFork(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Another upload would prove nothing new.
+func TestUnreadableReceiptCausesNoUploads(t *testing.T) {
+	monitored(t, func(t *testing.T, c *monitoredCluster) {
+		plan := c.report(t).Plan
+		plan.Interval = day
+		save(t, c.store, "local", plan)
+		c.poll(time.Minute)
+
+		ofClone := runClone(t, c.store)
+		c.inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Get, Suffix: path.Base(ofClone) + ".json"})
+		c.poll(forkCheckEvery + time.Minute)
+
+		uploads := c.count()
+		c.poll(forkCheckEvery + time.Minute)
+		if st := c.report(t).Status; st.Bucket.Unchecked == "" || c.count() != uploads {
+			t.Errorf("%d further uploads, with the history %+v", c.count()-uploads, st.Bucket)
+		}
+	})
 }

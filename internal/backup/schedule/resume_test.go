@@ -3,6 +3,8 @@ package schedule
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -152,5 +154,49 @@ func TestSnapshotInTheMiddleOfAResumeIsOutdated(t *testing.T) {
 			t.Fatalf("the snapshot during the resume is %q, and the newest is %q", early.LastURL, newest)
 		}
 		wantRestore(t, dir, newest)
+	})
+}
+
+// The clone's receipt may become unreadable, for example in an archive.
+func TestPlanKeepsItsProofBesideAHigherIndex(t *testing.T) {
+	withCloneInTwoPlans(t, func(t *testing.T, dir string, production *fakeCluster, store storage.Store) {
+		listing, err := offsite.OpenDirectory(dir).List(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := production.scheduler.Resume(t.Context(), "other"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		ofClone := filepath.Join(dir, filepath.Base(listing.Snapshots[0].Key))
+		if err := os.Truncate(receiptFile(ofClone), 0); err != nil {
+			t.Fatal(err)
+		}
+		production.restart(t, store)
+		wantRestore(t, dir, production.backUp(t).LastURL)
+	})
+}
+
+// Each node has its own directory, and only the former active node's has the receipt that discards the clone.
+func TestResumeReachesTheDirectoryOfTheNextActiveNode(t *testing.T) {
+	withCloneInTwoPlans(t, func(t *testing.T, dir string, production *fakeCluster, store storage.Store) {
+		standbyDir := dir + "-standby"
+		if err := os.CopyFS(standbyDir, os.DirFS(dir)); err != nil {
+			t.Fatal(err)
+		}
+		if err := production.scheduler.Resume(t.Context(), "local"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		production.stop()
+		if err := errors.Join(os.RemoveAll(dir), os.Rename(standbyDir, dir)); err != nil {
+			t.Fatal(err)
+		}
+		production.restart(t, store)
+
+		time.Sleep(time.Minute)
+		wantRestore(t, dir, production.report(t).Status.LastURL)
 	})
 }
