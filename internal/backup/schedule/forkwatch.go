@@ -88,14 +88,15 @@ func (a *attempt) needsSnapshot(lastURL string) bool {
 
 // lacksProof reports whether a new receipt would prove a snapshot obsolete that the last receipt in this location does not.
 func (a *attempt) lacksProof() bool {
-	if maps.Equal(a.judge().Supersedes, a.history.Supersedes) {
-		return false
+	verdict := a.judge()
+	if maps.Equal(verdict.Supersedes, a.history.Supersedes) {
+		return false // it would name the same snapshots, even if it has no room for all
 	}
 
 	asStored := a.self()
 	asStored.Supersedes = a.history.Supersedes
 	byReceipt := a.lineage.Judge(asStored, a.changes.Newest(offsite.MaxReceiptChanges))
-	return len(byReceipt.Rivals) > len(a.history.Rivals)
+	return len(byReceipt.Rivals) > len(verdict.Rivals)
 }
 
 // RecheckRivals updates each status that names a rival, or whose rehearsal has failed, so that a report offers current snapshots.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/race"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -65,8 +66,29 @@ func TestIdlePlanNoticesAFork(t *testing.T) {
 	}
 }
 
-// Another upload would prove nothing new.
-func TestUnreadableReceiptCausesNoUploads(t *testing.T) {
+// A receipt names at most 200 installations, so another upload would prove no more.
+func TestManyInstallationsCauseNoUploads(t *testing.T) {
+	race.SkipSlow(t)
+	planned(t, dailyKeepingOne, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, _ func() Status) {
+		asRestored := func(w *writer) { *w = writer{Supersedes: w.Supersedes} }
+		for range 203 {
+			if _, err := updateWriter(t.Context(), store, asRestored); err != nil {
+				t.Fatal(err)
+			}
+			c.backUp(t)
+		}
+
+		c.restart(t, store)
+		uploads := c.count()
+		time.Sleep(2 * forkCheckEvery)
+		if c.count() != uploads {
+			t.Errorf("%d further uploads", c.count()-uploads)
+		}
+	})
+}
+
+// Each upload of one copy would be news to the other.
+func TestIdleCopiesSettleBesideAnUnreadableReceipt(t *testing.T) {
 	monitored(t, func(t *testing.T, c *monitoredCluster) {
 		plan := c.report(t).Plan
 		plan.Interval = day
@@ -77,8 +99,13 @@ func TestUnreadableReceiptCausesNoUploads(t *testing.T) {
 		c.inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Get, Suffix: path.Base(ofClone) + ".json"})
 		c.poll(forkCheckEvery + time.Minute)
 
+		idleCopy := boot(t, cloneStore(t, c.store))
+		defer idleCopy.stop()
+		idleCopy.backUp(t)
+		c.poll(2 * forkCheckEvery)
+
 		uploads := c.count()
-		c.poll(forkCheckEvery + time.Minute)
+		c.poll(2 * forkCheckEvery)
 		if st := c.report(t).Status; st.Bucket.Unchecked == "" || c.count() != uploads {
 			t.Errorf("%d further uploads, with the history %+v", c.count()-uploads, st.Bucket)
 		}
