@@ -16,7 +16,7 @@ type Lineage []head
 // Its Receipt is nil if it is unreadable, or cannot affect the verdict.
 type head struct {
 	Snapshot
-	newestIndex uint64 // of the installation
+	newest Snapshot // of the installation
 }
 
 // Lineage returns the markers of w's cluster in l, and its other installations' snapshots. It reads the receipts that w has not
@@ -31,8 +31,7 @@ func (c *Catalog) Lineage(ctx context.Context, l Listing, w Writer, known Lineag
 		}
 	}
 
-	self := w.asSnapshot(nil)
-	return c.readLineage(ctx, snapshots, func(h head) bool { return !self.names(h) })
+	return c.readLineage(ctx, snapshots, func(h head) bool { return !w.Names(h.newest) })
 }
 
 // HasForkOf reports whether another cluster has used w's ID too, and has taken a new one.
@@ -40,10 +39,9 @@ func (l Lineage) HasForkOf(w Writer) bool {
 	return slices.ContainsFunc(l, func(h head) bool { return h.Receipt != nil && h.Receipt.ForkedFrom == w.ID })
 }
 
-// HasNews reports whether l has a snapshot that a receipt with that [Receipt.Supersedes] does not name.
-func (l Lineage) HasNews(supersedes map[string]uint64) bool {
-	last := Snapshot{Receipt: &Receipt{Supersedes: supersedes}}
-	return slices.ContainsFunc(l, func(h head) bool { return !last.names(h) })
+// HasNews reports whether l has a snapshot that known does not name.
+func (l Lineage) HasNews(known Obsolete) bool {
+	return slices.ContainsFunc(l, func(h head) bool { return !known.Names(h.newest) })
 }
 
 // UsesBranch reports whether the node with that branch has uploaded one of the snapshots.
@@ -79,14 +77,14 @@ func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) (contend
 // readLineage reads the receipts of the installations that wants selects.
 func (c *Catalog) readLineage(ctx context.Context, snapshots []Snapshot, wants func(head) bool) (lineage Lineage, err error) {
 	for _, installation := range groupByInstallation(snapshots) {
-		newest := head{installation[0], installation[0].Index}
+		newest := head{installation[0], installation[0]}
 		if wants(newest) {
 			err = cmp.Or(c.readHead(ctx, &newest), err)
 		}
 		lineage = append(lineage, newest)
 
 		for _, s := range newest.missed(installation[1:]) {
-			concurrent := head{s, newest.Index}
+			concurrent := head{s, installation[0]}
 			err = cmp.Or(c.readHead(ctx, &concurrent), err)
 			lineage = append(lineage, concurrent)
 		}

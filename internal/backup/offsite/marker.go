@@ -127,7 +127,7 @@ func (c *Catalog) Mark(ctx context.Context, newURL string, move Move, newChange 
 // Unmark deletes the markers in l that s has made obsolete. Usually it sends no request.
 func (c *Catalog) Unmark(ctx context.Context, l Listing, s Snapshot) error {
 	for _, m := range l.markers {
-		if !s.names(head{Snapshot: m}) {
+		if !s.names(m) {
 			continue
 		}
 		if err := c.store.Delete(ctx, m.Key); err != nil {
@@ -145,7 +145,7 @@ func (l Listing) chooseUnlessMoved(ctx context.Context, c *Catalog, q Query) (Sn
 	}
 
 	for _, m := range l.markers {
-		if m.ClusterID != s.ClusterID || s.names(head{Snapshot: m}) {
+		if m.ClusterID != s.ClusterID || s.names(m) {
 			continue
 		}
 		if err := c.readMarker(ctx, &m); err != nil {
@@ -153,7 +153,7 @@ func (l Listing) chooseUnlessMoved(ctx context.Context, c *Catalog, q Query) (Sn
 		}
 
 		asksForEarlier := !q.At.IsZero() && !q.At.After(m.Move.Time)
-		if asksForEarlier || s.hasChangesOf(head{Snapshot: m}) {
+		if asksForEarlier || s.hasChangesOf(head{m, m}) {
 			continue
 		}
 

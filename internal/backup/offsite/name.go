@@ -30,8 +30,8 @@ type Writer struct {
 	ID        string // from NewWriterID; shared by the cluster's nodes and schedules
 	Schedule  string // the schedule's name, so that schedules can share a prefix
 
-	Supersedes map[string]uint64 // by installation ID, the last snapshot that the cluster has found obsolete
-	ForkedFrom string            // the cluster's previous ID, if a clone or a reverted volume has used that too
+	Obsolete
+	ForkedFrom string // the cluster's previous ID, if a clone or a reverted volume has used that too
 }
 
 // NewWriterID returns a random installation ID and a suffix. Earlier releases change only the suffix after a rollback.

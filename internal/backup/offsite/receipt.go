@@ -14,7 +14,7 @@ import (
 const (
 	receiptVersion = 1
 	maxReceiptSize = 16 << 10
-	// MaxReceiptChanges keeps a receipt below that size. Supersedes proves what is older.
+	// MaxReceiptChanges keeps a receipt below that size. Obsolete proves what is older.
 	MaxReceiptChanges = 64
 )
 
@@ -32,11 +32,11 @@ type Receipt struct {
 	Schedule      string    `json:"schedule"`
 	Term          uint64    `json:"term,omitempty"`
 
-	Changes    changes.Set       `json:"changes,omitempty"`     // the newest; earlier releases wrote none
-	Supersedes map[string]uint64 `json:"supersedes,omitempty"`  // see [Verdict.Supersedes]
-	Branch     string            `json:"branch,omitempty"`      // of the node that uploaded
-	Uploads    [][2]uint64       `json:"uploads,omitempty"`     // ranges with the indexes of the schedule's earlier uploads
-	ForkedFrom string            `json:"forked_from,omitempty"` // see [Writer.ForkedFrom]
+	Changes    changes.Set `json:"changes,omitempty"` // the newest; earlier releases wrote none
+	Obsolete               // see [Verdict]
+	Branch     string      `json:"branch,omitempty"`      // of the node that uploaded
+	Uploads    [][2]uint64 `json:"uploads,omitempty"`     // ranges with the indexes of the schedule's earlier uploads
+	ForkedFrom string      `json:"forked_from,omitempty"` // see [Writer.ForkedFrom]
 
 	// Revision is equal in snapshots with the same changes. Earlier releases start it with the installation that made the last.
 	Revision string `json:"revision,omitempty"`

@@ -169,7 +169,7 @@ func TestSelectAfterRestores(t *testing.T) {
 	if rivals := lineage.Judge(w, nil).Rivals; err != nil || len(rivals) != 1 || rivals[0].URL != last.URL {
 		t.Errorf("the rivals are %+v, %v", rivals, err)
 	}
-	_, w.Supersedes = lineage.All()
+	_, w.Obsolete = lineage.All()
 	f.wantSelected(offsite.Query{}, f.add(w, 7, 4))
 }
 

@@ -22,7 +22,7 @@ func TestCheckUnverified(t *testing.T) {
 	const legacy = "p-20260301T000000.000Z.snap"
 
 	chosen := stored(upload("own-1", 5, 50), 5)
-	chosen.Receipt = &Receipt{Supersedes: map[string]uint64{"parent": 70}}
+	chosen.Receipt = &Receipt{Obsolete: byIndex("parent", 70)}
 
 	for _, test := range []struct {
 		name  string

@@ -72,7 +72,7 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		Schedule:      u.Writer.Schedule,
 		Term:          u.Term,
 		Changes:       u.Changes.Newest(MaxReceiptChanges),
-		Supersedes:    u.Writer.Supersedes,
+		Obsolete:      u.Writer.Obsolete,
 		Branch:        u.Branch,
 		Uploads:       u.Uploads,
 		ForkedFrom:    u.Writer.ForkedFrom,

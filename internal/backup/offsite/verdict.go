@@ -11,7 +11,7 @@ import (
 // This file has the rule: a snapshot is obsolete only if another has all its changes. To discard a snapshot is to add its changes.
 
 // maxSuperseded keeps a receipt below its size limit.
-const maxSuperseded = 200
+const maxSuperseded = 100
 
 // Verdict compares a running cluster with the stored snapshots.
 type Verdict struct {
@@ -19,8 +19,8 @@ type Verdict struct {
 	Rivals []Snapshot
 	// Behind means that one of them has all changes of the cluster. Otherwise the owner must choose.
 	Behind bool
-	// Supersedes has the newest index of each other installation whose changes the cluster has.
-	Supersedes map[string]uint64
+	// Obsolete has the newest snapshot of each other installation whose changes the cluster has.
+	Obsolete
 }
 
 // Judge compares the cluster that writes as w, and has the changes own.
@@ -28,31 +28,31 @@ func (l Lineage) Judge(w Writer, own changes.Set) Verdict {
 	obsolete := l.obsoleteBeside(w.asSnapshot(own))
 	others := slices.DeleteFunc(slices.Clone(l), func(h head) bool { return obsolete[h.Key] })
 
-	v := Verdict{Rivals: others.Contenders(), Supersedes: map[string]uint64{}}
+	v := Verdict{Rivals: others.Contenders()}
 	v.Behind = slices.ContainsFunc(others, func(h head) bool { return h.Changes().Has(own.Last()) })
 
 	for _, h := range l {
+		isRival := slices.ContainsFunc(others, func(other head) bool { return other.Installation() == h.Installation() })
+		isOwn := h.Installation() == InstallationOf(w.ID)
+		if isRival || isOwn {
+			continue
+		}
 		if len(v.Supersedes) < maxSuperseded {
-			v.Supersedes[h.Installation()] = h.newestIndex
+			v.Record(h.newest)
 		}
 	}
-	for _, h := range others {
-		delete(v.Supersedes, h.Installation())
-	}
-	delete(v.Supersedes, InstallationOf(w.ID))
 	return v
 }
 
-// All returns what a cluster must add to its own changes and to [Writer.Supersedes], to discard every snapshot in l.
-func (l Lineage) All() (all changes.Set, indexes map[string]uint64) {
-	indexes = map[string]uint64{}
+// All returns what a cluster must add to its own changes and to [Writer.Obsolete], to discard every snapshot in l.
+func (l Lineage) All() (all changes.Set, obsolete Obsolete) {
 	for _, h := range slices.Backward(l) {
-		indexes[h.Installation()] = h.newestIndex
+		obsolete.Record(h.newest)
 		if isUnreadMarker := h.Move != nil && h.Receipt == nil; !isUnreadMarker { // it has no time or index to stand for it
 			all = append(all, h.Changes()...)
 		}
 	}
-	return all, indexes
+	return all, obsolete
 }
 
 // Contenders returns the snapshots that are not obsolete. A restore needs exactly one.
@@ -60,7 +60,7 @@ func (l Lineage) Contenders() []Snapshot {
 	// Of two with the same changes, the first stays. One that has seen the other has later logins, whatever the clocks say.
 	var unseen, seen Lineage
 	for _, h := range l {
-		if slices.ContainsFunc(l, func(other head) bool { return other.names(h) }) {
+		if slices.ContainsFunc(l, func(other head) bool { return other.names(h.newest) }) {
 			seen = append(seen, h)
 		} else {
 			unseen = append(unseen, h)
@@ -102,7 +102,7 @@ func (s Snapshot) hasChangesOf(h head) bool {
 		return true
 	}
 	if h.Receipt == nil || len(h.Receipt.Changes) > 0 {
-		return s.names(h)
+		return s.names(h.newest)
 	}
 
 	// An earlier release's receipt has only indexes. If each claims the other, a reverted volume has used an index twice.
@@ -115,15 +115,8 @@ func (s Snapshot) hasChangesOf(h head) bool {
 	return isUnchangedCopy && origin != nil && origin.Index != 0 && s.reach(InstallationOf(origin.Writer)) >= origin.Index
 }
 
-// names reports whether the writer of s has found h obsolete. A higher index proves nothing, because h's volume may be reverted.
-func (s Snapshot) names(h head) bool {
-	if s.Receipt == nil {
-		return false
-	}
-
-	index, ok := s.Receipt.Supersedes[h.Installation()]
-	return ok && index == h.newestIndex
-}
+// names reports whether the writer of s has found other obsolete.
+func (s Snapshot) names(other Snapshot) bool { return s.Receipt != nil && s.Receipt.Names(other) }
 
 // reach returns the index up to which s continues or supersedes an installation, or 0.
 func (s Snapshot) reach(installation string) uint64 {
@@ -154,5 +147,5 @@ func (s Snapshot) LastChange() time.Time {
 
 // asSnapshot describes what the cluster would upload now.
 func (w Writer) asSnapshot(own changes.Set) Snapshot {
-	return Snapshot{WriterID: w.ID, Index: ^uint64(0), Receipt: &Receipt{Supersedes: w.Supersedes, Changes: own}}
+	return Snapshot{WriterID: w.ID, Index: ^uint64(0), Receipt: &Receipt{Obsolete: w.Obsolete, Changes: own}}
 }

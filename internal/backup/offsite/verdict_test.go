@@ -11,24 +11,28 @@ import (
 	"github.com/strongroom/strongroom/internal/backup/changes"
 )
 
-type indexes = map[string]uint64
+// byIndex names a snapshot as earlier releases do.
+func byIndex(installation string, index uint64) Obsolete {
+	return Obsolete{Supersedes: map[string]uint64{installation: index}}
+}
 
 func atHour(hour int) time.Time { return time.Date(2026, 3, 1, hour, 0, 0, 0, time.UTC) }
 
 // last returns the newest snapshot of an installation.
 func last(installation string, index uint64, hour int, r Receipt) head {
-	return head{Snapshot{Key: installation, WriterID: installation + "-1", Index: index, Created: atHour(hour), Receipt: &r}, index}
+	s := Snapshot{Key: installation, WriterID: installation + "-1", Index: index, Created: atHour(hour), Receipt: &r}
+	return head{s, s}
 }
 
 // TestRuleAgainstAModel in package schedule covers the receipts that have changes.
 func TestReceiptsOfEarlierReleases(t *testing.T) {
-	from10 := indexes{"prod": 10}
+	from10 := byIndex("prod", 10)
 	origin := &Origin{Writer: "prod-1", Index: 10}
 
 	lost := last("prod", 10, 1, Receipt{Revision: "prod-a"})
 	busy := last("prod", 20, 3, Receipt{Revision: "prod-b"})
-	reader := last("reader", 5, 4, Receipt{Supersedes: from10, Origin: origin, Revision: "prod-a", Unchanged: true})
-	drill := last("drill", 5, 5, Receipt{Supersedes: from10, Origin: origin, Revision: "drill-a"})
+	reader := last("reader", 5, 4, Receipt{Obsolete: from10, Origin: origin, Revision: "prod-a", Unchanged: true})
+	drill := last("drill", 5, 5, Receipt{Obsolete: from10, Origin: origin, Revision: "drill-a"})
 	upgraded := last("new", 5, 6, Receipt{Changes: drill.Changes()})
 
 	for name, test := range map[string]struct {
@@ -43,13 +47,13 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 		"an unchanged copy":       {Lineage{reader, busy}, "prod"},
 		"one of two has changed":  {Lineage{drill, reader, lost}, "drill"},
 		"restored by a new one":   {Lineage{upgraded, drill, lost}, "new"},
-		"resumed":                 {Lineage{last("prod", 30, 6, Receipt{Supersedes: indexes{"drill": 5}}), drill}, "prod"},
-		"a rival after a resume":  {Lineage{drill, last("prod", 30, 4, Receipt{Supersedes: indexes{"drill": 4}})}, "drill prod"},
-		"each claims the other":   {Lineage{last("prod", 10, 6, Receipt{Supersedes: indexes{"drill": 5}}), drill}, "prod drill"},
+		"resumed":                 {Lineage{last("prod", 30, 6, Receipt{Obsolete: byIndex("drill", 5)}), drill}, "prod"},
+		"a rival after a resume":  {Lineage{drill, last("prod", 30, 4, Receipt{Obsolete: byIndex("drill", 4)})}, "drill prod"},
+		"each claims the other":   {Lineage{last("prod", 10, 6, Receipt{Obsolete: byIndex("drill", 5)}), drill}, "prod drill"},
 		"a year after a drill":    {Lineage{last("prod", 20, 365*24, Receipt{}), drill}, "prod drill"},
 		"only the restore's time": {Lineage{last("old", 5, 4, Receipt{Origin: &Origin{Writer: "prod-1"}}), lost}, "old prod"},
 		"a clone of a changed copy": {
-			Lineage{last("drill", 9, 6, Receipt{Supersedes: from10, Origin: origin, Revision: "drill-a", Unchanged: true}), busy},
+			Lineage{last("drill", 9, 6, Receipt{Obsolete: from10, Origin: origin, Revision: "drill-a", Unchanged: true}), busy},
 			"drill prod",
 		},
 	} {
@@ -70,13 +74,13 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 func TestLargestReceiptFits(t *testing.T) {
 	const index = math.MaxUint32 * 100
 	long := strings.Repeat("x", 256)
-	r := Receipt{SHA256: long, ClusterName: long, Schedule: long, ForkedFrom: long, Revision: long, Supersedes: indexes{}}
+	r := Receipt{SHA256: long, ClusterName: long, Schedule: long, ForkedFrom: long, Revision: long}
 	for range MaxReceiptChanges {
 		r.Changes = append(r.Changes, changes.Change{Branch: changes.NewBranch().ID(), Index: index, Time: atHour(1)})
 	}
 	r.Uploads = slices.Repeat([][2]uint64{{index, index}}, 64)
 	for range maxSuperseded {
-		r.Supersedes[strings.ReplaceAll(NewWriterID(), "-", "")] = index // as long as the earliest IDs
+		r.Record(Snapshot{WriterID: strings.ReplaceAll(NewWriterID(), "-", ""), Index: index, Created: atHour(1)}) // as long as the earliest IDs
 	}
 
 	if content, err := json.Marshal(r); err != nil || len(content) > maxReceiptSize {
@@ -87,11 +91,12 @@ func TestLargestReceiptFits(t *testing.T) {
 // Unreadable markers have no time or index, so one change would stand for all of them, even for later ones.
 func TestDiscardingAnUnreadableMarkerSparesTheNext(t *testing.T) {
 	marker := func(installation string) head {
-		return head{Snapshot: Snapshot{Key: installation, WriterID: installation + "-1", Move: new(Move)}}
+		s := Snapshot{Key: installation, WriterID: installation + "-1", Move: new(Move)}
+		return head{s, s}
 	}
 	own, superseded := Lineage{marker("first")}.All()
 
-	verdict := Lineage{marker("second"), marker("first")}.Judge(Writer{ID: "prod-1", Supersedes: superseded}, own)
+	verdict := Lineage{marker("second"), marker("first")}.Judge(Writer{ID: "prod-1", Obsolete: superseded}, own)
 	if len(verdict.Rivals) != 1 || verdict.Rivals[0].Key != "second" {
 		t.Errorf("the rivals are %v, want only the second marker", verdict.Rivals)
 	}

@@ -73,7 +73,7 @@ func (a *attempt) storeOnce(ctx context.Context, announce func(url string) error
 	}
 
 	a.history.Last = a.changes.Last()
-	a.history.Supersedes = a.judge().Supersedes
+	a.history.Obsolete = a.judge().Obsolete
 	a.recordVerdict()
 	if warning := a.history.Warning(a.name); warning != "" {
 		a.Logger.Warn(warning, "name", a.name)
@@ -191,7 +191,7 @@ func (a *attempt) spool(ctx context.Context, file *os.File) (_ offsite.Upload, s
 	}
 
 	writer := a.writer
-	writer.Supersedes = a.judge().Supersedes
+	writer.Obsolete = a.judge().Obsolete
 	upload := offsite.Upload{
 		File:          file,
 		Size:          size,

@@ -3,7 +3,6 @@ package schedule
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
@@ -52,7 +51,7 @@ func (a *attempt) compare(ctx context.Context) error {
 		return err
 	}
 	a.writer = w.forPlan(clusterID, a.name)
-	a.writer.Supersedes = a.supersededHere(w)
+	a.writer.Obsolete = w.ForLocation(a.listing, a.history.Obsolete)
 	a.uploads = w.ledger(a.name)
 
 	a.unrecorded, err = unrecorded(ctx, a.Store, a.listing.Uploads()...)
@@ -70,20 +69,6 @@ func (a *attempt) compare(ctx context.Context) error {
 		a.history.Unchecked = err.Error()
 	}
 	return nil
-}
-
-// supersededHere returns the indexes of w for this location. w keeps only each installation's highest, which may be another plan's.
-func (a *attempt) supersededHere(w writer) map[string]uint64 {
-	indexes := map[string]uint64{}
-	maps.Copy(indexes, w.Supersedes)
-	maps.Copy(indexes, a.history.Supersedes)
-
-	for _, s := range a.listing.Uploads() {
-		if highest, ok := w.Supersedes[s.Installation()]; ok && highest == s.Index {
-			indexes[s.Installation()] = highest
-		}
-	}
-	return indexes
 }
 
 // self returns the writer for comparisons. It has no ID if another cluster has uploaded with that.
@@ -133,7 +118,7 @@ func (a *attempt) ensureOwnWriter(ctx context.Context) error {
 
 	_, err := updateWriter(ctx, a.Store, func(w *writer) {
 		if w.ID == a.writer.ID { // otherwise another plan has already replaced it
-			*w = writer{ID: offsite.NewWriterID(), ForkedFrom: w.ID, Supersedes: w.Supersedes}
+			*w = writer{ID: offsite.NewWriterID(), ForkedFrom: w.ID, Obsolete: w.Obsolete}
 		}
 	})
 	if err != nil {

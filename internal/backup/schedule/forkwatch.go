@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -81,7 +80,7 @@ func (a *attempt) needsSnapshot(lastURL string) bool {
 	isGone := mustBeListed && !isListed
 
 	// A restore that meets another copy must know this cluster's changes.
-	hidesChange := a.lineage.HasNews(h.Supersedes) && !h.hasStored(a.changes)
+	hidesChange := a.lineage.HasNews(h.Obsolete) && !h.hasStored(a.changes)
 
 	return a.sharesWriter() || isGone || hidesChange || a.lacksProof()
 }
@@ -89,12 +88,12 @@ func (a *attempt) needsSnapshot(lastURL string) bool {
 // lacksProof reports whether a new receipt would prove a snapshot obsolete that the last receipt in this location does not.
 func (a *attempt) lacksProof() bool {
 	verdict := a.judge()
-	if maps.Equal(verdict.Supersedes, a.history.Supersedes) {
+	if verdict.Obsolete.Equal(a.history.Obsolete) {
 		return false // it would name the same snapshots, even if it has no room for all
 	}
 
 	asStored := a.self()
-	asStored.Supersedes = a.history.Supersedes
+	asStored.Obsolete = a.history.Obsolete
 	byReceipt := a.lineage.Judge(asStored, a.changes.Newest(offsite.MaxReceiptChanges))
 	return len(byReceipt.Rivals) > len(verdict.Rivals)
 }

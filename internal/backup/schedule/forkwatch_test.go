@@ -66,12 +66,12 @@ func TestIdlePlanNoticesAFork(t *testing.T) {
 	}
 }
 
-// A receipt names at most 200 installations, so another upload would prove no more.
+// A receipt names at most 100 installations, so another upload would prove no more.
 func TestManyInstallationsCauseNoUploads(t *testing.T) {
 	race.SkipSlow(t)
 	planned(t, dailyKeepingOne, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, _ func() Status) {
-		asRestored := func(w *writer) { *w = writer{Supersedes: w.Supersedes} }
-		for range 203 {
+		asRestored := func(w *writer) { *w = writer{Obsolete: w.Obsolete} }
+		for range 103 {
 			if _, err := updateWriter(t.Context(), store, asRestored); err != nil {
 				t.Fatal(err)
 			}

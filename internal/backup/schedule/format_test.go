@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
+	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
@@ -18,7 +19,7 @@ func TestStored(t *testing.T) {
 			S3: &S3{Bucket: "backups", Region: "auto", Endpoint: "https://s3.example.com", AccessKeyID: "ID", SecretAccessKey: "KEY"}},
 		&Status{Start: at, LastError: "paused", ConsecutiveErrors: 1, Since: at, Due: true, RetryAt: at, Changed: at, PaidUntil: at, LastSize: 4096,
 			Bucket: history{Writer: "607c1b40-1b0cb7b8", Paused: true}},
-		&writer{ID: "607c1b40-1b0cb7b8", ForkedFrom: "3492dffd-d2ceb523", Uploads: map[string]uint64{"r2": 42}, Supersedes: map[string]uint64{"3492dffd": 7}},
+		&writer{ID: "607c1b40-1b0cb7b8", ForkedFrom: "3492dffd-d2ceb523", Uploads: map[string]uint64{"r2": 42}, Obsolete: offsite.Obsolete{Supersedes: map[string]uint64{"3492dffd": 7}}},
 		&changes.Set{{Branch: "5d41402abc4b2a76", Index: 7, Time: at}})
 
 	storagetest.Vectors(t, "../../../docs/format/bucket.md",

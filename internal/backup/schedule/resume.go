@@ -74,13 +74,13 @@ func (a *attempt) discardRivals(ctx context.Context) error {
 		return err
 	}
 
-	discarded, indexes := a.lineage.All()
+	discarded, obsolete := a.lineage.All()
 	if len(a.judge().Rivals) > 0 {
 		if err := changes.Add(ctx, a.Raw(), discarded); err != nil {
 			return err
 		}
 	}
 
-	_, err := updateWriter(ctx, a.Store, func(w *writer) { w.Supersedes = mergeIndexes(w.Supersedes, indexes) })
+	_, err := updateWriter(ctx, a.Store, func(w *writer) { w.Obsolete = w.Obsolete.Merge(obsolete) })
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -198,5 +199,33 @@ func TestResumeReachesTheDirectoryOfTheNextActiveNode(t *testing.T) {
 
 		time.Sleep(time.Minute)
 		wantRestore(t, dir, production.report(t).Status.LastURL)
+	})
+}
+
+// With its snapshots deleted, the copy cannot notice the revert, and keeps its writer.
+func TestResumeDoesNotDiscardALaterSnapshotAtTheSameIndex(t *testing.T) {
+	planned(t, dailyKeepingOne, func(t *testing.T, dir string, production *fakeCluster, store storage.Store, _ func() Status) {
+		production.backUp(t)
+		volume := cloneStore(t, store)
+		if _, err := updateWriter(t.Context(), volume, func(w *writer) { *w = writer{ID: "copy-1"} }); err != nil {
+			t.Fatal(err)
+		}
+
+		discarded := runClone(t, volume)
+		if err := production.scheduler.Resume(t.Context(), "local"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		file := strings.TrimPrefix(discarded, "file://")
+		if err := errors.Join(os.Remove(receiptFile(file)), os.Remove(file)); err != nil {
+			t.Fatal(err)
+		}
+		later := runClone(t, volume)
+		if _, end, _ := strings.Cut(discarded, "_copy-1_"); end == "" || !strings.HasSuffix(later, "_copy-1_"+end) {
+			t.Fatalf("%s and %s differ in their writer or index", discarded, later)
+		}
+
+		wantRestore(t, dir, "")
 	})
 }

@@ -14,8 +14,8 @@ type history struct {
 	Writer string         `json:"writer"`
 	Paused bool           `json:"paused,omitempty"`
 	Last   changes.Change `json:"last_change,omitzero"` // in the last good snapshot
-	// Supersedes is from that snapshot's receipt. The writer's also has what other plans found, which a restore from here cannot see.
-	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+	// Obsolete is from that snapshot's receipt. The writer's also has what other plans found, which a restore from here cannot see.
+	offsite.Obsolete
 	// Extra identifies the stored snapshots that were taken between two interval snapshots, by their time in Unix milliseconds.
 	Extra []int64 `json:"extra,omitempty"`
 

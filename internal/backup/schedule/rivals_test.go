@@ -189,8 +189,7 @@ func testVeryOldVolume(t *testing.T, isKnownElsewhere bool) {
 				t.Fatal(err)
 			}
 
-			old := listing.Snapshots[0]
-			supersede := func(w *writer) { w.Supersedes = map[string]uint64{old.Installation(): old.Index} }
+			supersede := func(w *writer) { w.Record(listing.Snapshots[0]) }
 			if _, err := updateWriter(t.Context(), store, supersede); err != nil {
 				t.Fatal(err)
 			}

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"maps"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -23,23 +22,13 @@ type writer struct {
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
 	// Ledgers identifies those uploads. An earlier release drops it whenever it writes this record, so it is never out of date.
-	Ledgers    map[string]ledger `json:"ledgers,omitempty"`
-	Supersedes map[string]uint64 `json:"supersedes,omitempty"` // see offsite.Writer
+	Ledgers          map[string]ledger `json:"ledgers,omitempty"`
+	offsite.Obsolete                   // in any location
 }
 
 // forPlan is the identity under which the plan called name uploads.
 func (w writer) forPlan(clusterID, name string) offsite.Writer {
-	return offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name, Supersedes: w.Supersedes, ForkedFrom: w.ForkedFrom}
-}
-
-// mergeIndexes returns a new map with the higher index of each key in a and b.
-func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
-	merged := map[string]uint64{}
-	maps.Copy(merged, a)
-	for id, index := range b {
-		merged[id] = max(merged[id], index)
-	}
-	return merged
+	return offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name, Obsolete: w.Obsolete, ForkedFrom: w.ForkedFrom}
 }
 
 // isUnrecorded reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
@@ -99,7 +88,7 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 
 	restored, err := isRestored(ctx, tx, writerKey)
 	if restored {
-		w = writer{Supersedes: w.Supersedes}
+		w = writer{Obsolete: w.Obsolete}
 	}
 	return w, err
 }
@@ -149,9 +138,12 @@ func recordUpload(ctx context.Context, store storage.Store, u offsite.Upload, su
 		if w.Ledgers == nil {
 			w.Ledgers = map[string]ledger{}
 		}
+		if w.Uploads == nil {
+			w.Uploads = map[string]uint64{}
+		}
 		w.Ledgers[name] = w.ledger(name).add(u, sum)
-		w.Uploads = mergeIndexes(w.Uploads, map[string]uint64{name: u.Index})
-		w.Supersedes = mergeIndexes(w.Supersedes, u.Writer.Supersedes)
+		w.Uploads[name] = max(w.Uploads[name], u.Index)
+		w.Obsolete = w.Obsolete.Merge(u.Writer.Obsolete)
 		return storage.PutJSON(tx, writerKey, w)
 	})
 }
