@@ -1,6 +1,9 @@
 package offsite
 
-import "maps"
+import (
+	"maps"
+	"time"
+)
 
 // Obsolete has, by installation ID, the last snapshot that a cluster has found obsolete.
 type Obsolete struct {
@@ -19,6 +22,12 @@ func (o Obsolete) Names(s Snapshot) bool {
 
 	created, hasTime := o.SupersededTimes[s.Installation()]
 	return !hasTime || created == s.Created.UnixMilli()
+}
+
+// predates reports whether s was taken well after the recorded snapshot. Two schedules can share an index, but only for a moment.
+func (o Obsolete) predates(s Snapshot) bool {
+	created, hasTime := o.SupersededTimes[s.Installation()]
+	return hasTime && s.Created.Sub(time.UnixMilli(created)) > time.Minute
 }
 
 // Record makes s the recorded snapshot of its installation.

@@ -33,6 +33,11 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 	busy := last("prod", 20, 3, Receipt{Revision: "prod-b"})
 	reader := last("reader", 5, 4, Receipt{Obsolete: from10, Origin: origin, Revision: "prod-a", Unchanged: true})
 	drill := last("drill", 5, 5, Receipt{Obsolete: from10, Origin: origin, Revision: "drill-a"})
+	var drillAt4 Obsolete
+	drillAt4.Record(last("drill", 5, 4, Receipt{}).Snapshot)
+	discarder := last("prod", 30, 6, Receipt{Obsolete: drillAt4})
+	twin := last("drill", 5, 4, Receipt{})
+	twin.Created = twin.Created.Add(time.Second)
 	upgraded := last("new", 5, 6, Receipt{Changes: drill.Changes()})
 
 	for name, test := range map[string]struct {
@@ -50,6 +55,8 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 		"resumed":                 {Lineage{last("prod", 30, 6, Receipt{Obsolete: byIndex("drill", 5)}), drill}, "prod"},
 		"a rival after a resume":  {Lineage{drill, last("prod", 30, 4, Receipt{Obsolete: byIndex("drill", 4)})}, "drill prod"},
 		"each claims the other":   {Lineage{last("prod", 10, 6, Receipt{Obsolete: byIndex("drill", 5)}), drill}, "prod drill"},
+		"an index is used again":  {Lineage{discarder, drill}, "prod drill"},
+		"another schedule's twin": {Lineage{discarder, twin}, "prod"},
 		"a year after a drill":    {Lineage{last("prod", 20, 365*24, Receipt{}), drill}, "prod drill"},
 		"only the restore's time": {Lineage{last("old", 5, 4, Receipt{Origin: &Origin{Writer: "prod-1"}}), lost}, "old prod"},
 		"a clone of a changed copy": {
