@@ -24,10 +24,19 @@ func (o Obsolete) Names(s Snapshot) bool {
 	return !hasTime || created == s.Created.UnixMilli()
 }
 
-// predates reports whether s was taken well after the recorded snapshot. Two schedules can share an index, but only for a moment.
-func (o Obsolete) predates(s Snapshot) bool {
+// showsRevert reports whether s has an index that the recorded snapshot had already reached at another time.
+func (o Obsolete) showsRevert(s Snapshot) bool {
 	created, hasTime := o.SupersededTimes[s.Installation()]
-	return hasTime && s.Created.Sub(time.UnixMilli(created)) > time.Minute
+	index := o.Supersedes[s.Installation()]
+	if !hasTime || s.Index > index {
+		return false
+	}
+
+	later := s.Created.Sub(time.UnixMilli(created))
+	if s.Index == index {
+		later = later.Abs()
+	}
+	return later > time.Minute // two schedules can share an index, but only for a moment
 }
 
 // Record makes s the recorded snapshot of its installation.

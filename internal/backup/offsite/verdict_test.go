@@ -36,6 +36,7 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 	var drillAt4 Obsolete
 	drillAt4.Record(last("drill", 5, 4, Receipt{}).Snapshot)
 	discarder := last("prod", 30, 6, Receipt{Obsolete: drillAt4})
+	replacement := last("new", 5, 7, Receipt{Obsolete: byIndex("prod", 30)})
 	twin := last("drill", 5, 4, Receipt{})
 	twin.Created = twin.Created.Add(time.Second)
 	upgraded := last("new", 5, 6, Receipt{Changes: drill.Changes()})
@@ -56,6 +57,9 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 		"a rival after a resume":  {Lineage{drill, last("prod", 30, 4, Receipt{Obsolete: byIndex("drill", 4)})}, "drill prod"},
 		"each claims the other":   {Lineage{last("prod", 10, 6, Receipt{Obsolete: byIndex("drill", 5)}), drill}, "prod drill"},
 		"an index is used again":  {Lineage{discarder, drill}, "prod drill"},
+		"again, a clock behind":   {Lineage{discarder, last("drill", 5, 1, Receipt{})}, "prod drill"},
+		"again, below that one":   {Lineage{discarder, last("drill", 4, 5, Receipt{})}, "prod drill"},
+		"again, after a restore":  {Lineage{replacement, discarder, drill}, "new drill"},
 		"another schedule's twin": {Lineage{discarder, twin}, "prod"},
 		"a year after a drill":    {Lineage{last("prod", 20, 365*24, Receipt{}), drill}, "prod drill"},
 		"only the restore's time": {Lineage{last("old", 5, 4, Receipt{Origin: &Origin{Writer: "prod-1"}}), lost}, "old prod"},
