@@ -23,7 +23,14 @@ func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(n
 // Role describes the role at folder+name, whose logins get t's policies and the extra ones.
 func (t *Token) Role(folder, name string, extra ...string) engine.Role {
 	g := t.Grant()
-	return engine.Role{Path: folder + name, Name: name, Policies: append(g.Policies, extra...), NoDefaultPolicy: g.NoDefaultPolicy}
+	setsLifetime := g.MaxTTL > 0 || g.ExplicitMaxTTL > 0 || g.Period > 0
+	return engine.Role{
+		Path:             folder + name,
+		Name:             name,
+		Policies:         append(g.Policies, extra...),
+		NoDefaultPolicy:  g.NoDefaultPolicy,
+		RenewsToMountMax: !setsLifetime && g.Type != "batch",
+	}
 }
 
 // DescribeLogin derives role.Alias and role.Login from the real login code, so that the two cannot diverge.

@@ -4,6 +4,7 @@ import "slices"
 
 // warningCodes lists the findings that can be warnings. Some become critical in a worse state.
 var warningCodes = []string{
+	"apps_role_unlimited",
 	"audit_failing",
 	"audit_missing",
 	"backup_behind",

@@ -38,6 +38,7 @@ func (f Facts) checkAccess(c *Check) {
 			"The policy %q cannot be parsed completely, which may lock out its users", name)
 	}
 
+	f.checkAppsRole(c)
 	f.checkEmergencyTokens(c)
 	f.checkCeremonies(c)
 }

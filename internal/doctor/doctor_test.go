@@ -89,6 +89,7 @@ func TestFindings(t *testing.T) {
 		{"warning backup_behind", 3, func(f *Facts, _ *Member) { f.Schedules[0].Delay = 16 * time.Minute }},
 		{"unknown not_checked", 3, func(f *Facts, _ *Member) { f.Errors = map[string]error{Backup: errors.New("no storage")} }},
 		{"unknown key_holders_unknown", 3, func(f *Facts, _ *Member) { f.Keys.MaybeDiscarded = true }},
+		{"warning " + AppsRoleUnlimited, 3, func(f *Facts, _ *Member) { f.AppsRoleFallbackTTL = 768 * time.Hour }},
 		{"warning unreadable_policy", 3, func(f *Facts, _ *Member) { f.UnreadablePolicies = []string{"admin"} }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.AuditChecked = false }},
 		{"warning audit_failing", 3, func(_ *Facts, m *Member) { m.Local.Audit = append(m.Local.Audit, AuditDevice{Error: "full"}) }},

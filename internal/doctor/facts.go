@@ -26,6 +26,8 @@ type Facts struct {
 	Recommended string
 	// AcceptedWarnings has the codes that the active node's configuration accepts.
 	AcceptedWarnings []string
+	// AppsRoleFallbackTTL is the mount's maximum TTL if the role apps sets no lifetime of its own, and otherwise 0.
+	AppsRoleFallbackTTL time.Duration
 
 	AuditFile                                      string // a file that the API may enable as an audit device, or ""
 	UnreadablePolicies                             []string

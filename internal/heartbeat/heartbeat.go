@@ -159,6 +159,9 @@ func (s *Sender) beat(ctx context.Context, node Node, interval time.Duration) {
 		return
 	}
 
+	// An upgrade alone raises this warning, and must not look like a dead cluster.
+	problems = slices.DeleteFunc(problems, func(p problem) bool { return p.code == doctor.AppsRoleUnlimited })
+
 	// The heartbeat's own findings do not stop the pings, or it could never recover from one.
 	problems = slices.DeleteFunc(problems, func(p problem) bool { return p.code == doctor.HeartbeatFailing })
 	hasClusterProblem := slices.ContainsFunc(problems, func(p problem) bool { return p.code != doctor.HeartbeatMisconfigured })

@@ -205,6 +205,13 @@ func TestOwnFindingsDoNotStopThePings(t *testing.T) {
 	})
 }
 
+func TestRoleOfAnEarlierReleaseDoesNotStopThePings(t *testing.T) {
+	simulate(t, bothURLs, func(s *simulation) {
+		s.expect(finding(doctor.Warning, doctor.AppsRoleUnlimited), 3, "ping", "ping", "ping")
+		s.expect(finding(doctor.Critical, "a", doctor.AppsRoleUnlimited), 3, "a")
+	})
+}
+
 func TestMissingReportIsAFailure(t *testing.T) {
 	for _, c := range []conditions{{reportHangs: true}, {status: doctor.Unknown}} {
 		simulate(t, bothURLs, func(s *simulation) { s.expect(c, 3, "not_checked") })

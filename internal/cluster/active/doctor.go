@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"path"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/backup/schedule"
 	"github.com/strongroom/strongroom/internal/core/acl"
@@ -15,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // TestAudit tests this node's audit devices, unless they have written a record after since.
@@ -37,6 +40,34 @@ func (s *Session) UnreadablePolicies(ctx context.Context) (names []string, err e
 		return ctx.Err()
 	})
 	return names, err
+}
+
+// AppsRoleFallbackTTL returns the maximum TTL of auth/kubernetes/ if nothing else limits the role apps, and otherwise 0.
+func (s *Session) AppsRoleFallbackTTL(ctx context.Context) (ttl time.Duration, err error) {
+	tx := storage.Begin(s.store)
+	routing, err := s.mounts.Routing(ctx, tx, namespace.RootID)
+	if err != nil {
+		return 0, err
+	}
+
+	m := routing.All()["auth/kubernetes/"]
+	if m == nil {
+		return 0, nil
+	}
+	lister, ok := m.Engine.(engine.RoleLister)
+	if !ok {
+		return 0, nil
+	}
+
+	req := &engine.Request{Namespace: namespace.RootID, Mount: m.Mount, Storage: tx.View(m.Prefix)}
+	err = lister.VisitRoles(ctx, req, func(r engine.Role) error {
+		isAppsRole := r.Path == "role/apps" && slices.Contains(r.Policies, "strongroom-apps")
+		if isAppsRole && r.RenewsToMountMax {
+			ttl = m.Mount.MaxTTL
+		}
+		return ctx.Err()
+	})
+	return ttl, err
 }
 
 // CheckSchedules returns the state of all snapshot schedules. If cached is true, it reuses recent checks of their buckets.

@@ -25,7 +25,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 
 	m := c.Node.Member()
 	f := doctor.Facts{Namespace: c.Namespace, AuditFile: c.AuditFile, Recommended: c.Recommended}
-	var keysErr, policiesErr, schedulesErr, ceremoniesErr, quotasErr error
+	var keysErr, policiesErr, appsErr, schedulesErr, ceremoniesErr, quotasErr error
 
 	var checks sync.WaitGroup
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
@@ -36,6 +36,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
+	f.AppsRoleFallbackTTL, appsErr = s.AppsRoleFallbackTTL(ctx)
 
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
@@ -51,7 +52,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	f.Errors = map[string]error{
 		doctor.Power:     keysErr,
 		doctor.Backup:    cmp.Or(keysErr, schedulesErr, movesErr, restoreErr),
-		doctor.Access:    cmp.Or(keysErr, policiesErr, ceremoniesErr),
+		doctor.Access:    cmp.Or(keysErr, policiesErr, appsErr, ceremoniesErr),
 		doctor.Resources: cmp.Or(stuckErr, failingErr, quotasErr),
 	}
 	f.KubernetesService = addressFromEnv("KUBERNETES_SERVICE_HOST")
