@@ -30,4 +30,4 @@ spec:
   serviceAccountNamespaces: ["*"]
   policies: [strongroom-apps]
   ttl: 1h
-  data: {audience: strongroom-apps, token_no_default_policy: true}
+  data: {audience: strongroom-apps, token_no_default_policy: true, token_max_ttl: 4h}

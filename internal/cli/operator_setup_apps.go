@@ -15,6 +15,9 @@ const (
 	appsPolicyPath = "sys/policies/acl/" + appsPolicy
 	appsAudience   = "strongroom-apps" // its own, so that an unrelated role named apps refuses the operator's tokens
 
+	// appsMaxTTL is how many seconds a token can outlive its namespace, because a renewal does not ask Kubernetes.
+	appsMaxTTL = 4 * 3600
+
 	appsPolicyFormat = `path "secret/data/apps/{{identity.entity.aliases.%[1]s.metadata.service_account_namespace}}/*" {
   capabilities = ["read"]
 }
@@ -39,12 +42,17 @@ func appsRoleFields() map[string]any {
 		"token_policies":                   []string{appsPolicy},
 		"token_no_default_policy":          true, // it would let any pod fill a cubbyhole, and sign in to OIDC clients
 		"token_ttl":                        3600,
+		"token_max_ttl":                    appsMaxTTL,
 		"token_type":                       "default",
 	}
 }
 
 // configureApps creates the role only on request: secret/apps/ may be in use, or the owner may have deleted the role.
 func (s *clusterSetup) configureApps(ctx context.Context) error {
+	if err := s.limitAppsRole(ctx); err != nil {
+		return err
+	}
+
 	if s.apps {
 		return s.ensureAppsRole(ctx)
 	}
@@ -107,17 +115,26 @@ func (s *clusterSetup) checkAppsMounts(ctx context.Context) (string, error) {
 }
 
 func (s *clusterSetup) checkAppsPolicy(ctx context.Context, want string) error {
-	var stored struct{ Data struct{ Policy string } }
-	found, err := s.read(ctx, appsPolicyPath, &stored)
-	if !found {
+	differs, err := s.appsPolicyDiffers(ctx, want)
+	if err != nil {
 		return err
 	}
 
-	if !slices.Equal(strings.Fields(stored.Data.Policy), strings.Fields(want)) {
+	if differs {
 		return answerf(`The policy %[1]s exists with other rules, or for an earlier auth mount. `+
 			`To keep it, omit -apps-role. To replace it, first run "vault policy delete %[1]s"`, appsPolicy)
 	}
 	return nil
+}
+
+// appsPolicyDiffers reports whether the policy exists with other rules than want.
+func (s *clusterSetup) appsPolicyDiffers(ctx context.Context, want string) (bool, error) {
+	var stored struct{ Data struct{ Policy string } }
+	found, err := s.read(ctx, appsPolicyPath, &stored)
+	if !found {
+		return false, err
+	}
+	return !slices.Equal(strings.Fields(stored.Data.Policy), strings.Fields(want)), nil
 }
 
 func (s *clusterSetup) checkAppsRole(ctx context.Context) error {
@@ -140,6 +157,7 @@ func differingRoleFields(stored, want map[string]any) []string {
 	others := maps.Clone(stored)
 	delete(others, "policies") // old names, which repeat the token_ fields
 	delete(others, "ttl")
+	delete(others, "max_ttl")
 
 	var fields []string
 	for name, value := range want {

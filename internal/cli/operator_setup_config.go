@@ -165,7 +165,9 @@ func needsOwner(f doctor.Finding, fewReplicas bool) bool {
 	if fewReplicas && f.Severity == doctor.Warning { // such a cluster may always have a warning
 		return true
 	}
-	return slices.Contains([]string{"backup_location_unconfirmed", "backup_missing", "backup_weakened", "disk_space"}, f.Code)
+
+	codes := []string{doctor.AppsRoleUnlimited, "backup_location_unconfirmed", "backup_missing", "backup_weakened", "disk_space"}
+	return slices.Contains(codes, f.Code)
 }
 
 func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObject) error {
