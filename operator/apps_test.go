@@ -25,14 +25,14 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// appsWorld has the operator and a release called safe in the namespace servers, and the tenants store and store-2.
+// appsWorld has the operator and a release called safe in the namespace servers, and the tenants store, store-2 and brief.
 type appsWorld struct {
 	*world
 	server *realServer
 }
 
 func testAppsRole(t *testing.T, p *plane) {
-	w := appsWorld{prepareWorld(p, "servers", "store", "store-2"), newRealServer(t, p)}
+	w := appsWorld{prepareWorld(p, "servers", "store", "store-2", "brief"), newRealServer(t, p)}
 	for _, namespace := range w.namespaces {
 		w.server.tenant(t, p, namespace)
 		w.put(t, namespace, "1")
@@ -49,6 +49,8 @@ func testAppsRole(t *testing.T, p *plane) {
 	w.applyExample(t)
 	t.Run("own folder only", w.testOwnFolder)
 	t.Run("events", w.testOwnEvents)
+	t.Run("a token's life", w.testTokenLife)
+	t.Run("logins at the maximum TTL", w.testMaxTTL)
 	t.Run("audience", w.testAudience)
 	t.Run("defaults take precedence", w.testDefaults)
 	w.testNothingIsTold(t)

@@ -188,6 +188,7 @@ func TestAgent(t *testing.T) {
 		{"other logins, and an encrypted sink", testLogins},
 		{"a configuration that is read again", testReload},
 		{"requests that are passed on", testProxy},
+		{"a token's maximum TTL", testMaxTTL},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, w) })
 	}

@@ -163,6 +163,7 @@ func TestProvider(t *testing.T) {
 	t.Run("versions", func(t *testing.T) { testVersions(t, w) })
 	t.Run("after a restore", func(t *testing.T) { testRestore(t, w) })
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
+	t.Run("a token's maximum TTL", func(t *testing.T) { testMaxTTL(t, w) })
 }
 
 // The driver gets the secrets that the SecretProviderClass lists, and gets the new values when those secrets change. Leases are
