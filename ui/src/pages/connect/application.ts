@@ -77,4 +77,5 @@ export const roleFields = (app: Application) => ({
   audience: app.audience,
   token_policies: [app.role],
   token_ttl: '1h',
+  token_max_ttl: '4h', // a renewal does not ask Kubernetes, so a token outlives its namespace by this long
 })

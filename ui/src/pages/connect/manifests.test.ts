@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Application, appsNamespace, isPattern, kubeName, type Source, validate } from './application'
-import { cli, curl, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
+import { cli, curl, roleCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
 
 const source: Source = { kv: { mount: 'secret/', v2: true }, path: 'a', keys: [], namespace: '' }
 const app: Application = {
@@ -25,6 +25,12 @@ test('commands and manifests name the namespace', () => {
   expect(curl(tenant, 'https://v')).toContain(` -H 'X-Vault-Namespace: team-a' https://v/v1/secret/data/a`)
   expect(vaultSecret(tenant, app)).toContain("    address: 'https://v'\n    namespace: 'team-a'\n")
   for (const manifest of [vaultPolicy, vaultAuthRole]) expect(manifest(tenant, app)).toContain("  vaultAuthRef: 'platform'\n  namespace: 'team-a'\n")
+})
+
+test('a token outlives its namespace by only a few hours', () => {
+  expect(roleCommand(source, app)).toContain('token_max_ttl=4h')
+  expect(vaultAuthRole(source, app)).toMatch(/\n {2}data:\n {4}token_max_ttl: 4h\n$/)
+  expect(vaultAuthRole(source, { ...app, audience: 'a' })).toContain("    token_max_ttl: 4h\n    audience: 'a'\n")
 })
 
 test('names for Kubernetes', () => {

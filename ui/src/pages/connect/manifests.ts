@@ -89,5 +89,7 @@ export const vaultAuthRole = (source: Source, app: Application) =>
     `serviceAccounts: [${yaml(app.serviceAccount)}]`,
     `policies: [${yaml(app.role)}]`,
     `ttl: ${roleFields(app).token_ttl}`,
-    app.audience && `data: {audience: ${yaml(app.audience)}}`,
+    'data:',
+    `  token_max_ttl: ${roleFields(app).token_max_ttl}`,
+    app.audience && `  audience: ${yaml(app.audience)}`,
   ])
