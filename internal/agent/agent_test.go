@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,7 +33,12 @@ type testEnv struct {
 
 func newTestEnv(t *testing.T) *testEnv {
 	t.Helper()
-	w := &testEnv{Cluster: cluster.NewReady(t, 1)}
+	return fillTestEnv(t, cluster.NewReady(t, 1))
+}
+
+func fillTestEnv(t *testing.T, c *cluster.Cluster) *testEnv {
+	t.Helper()
+	w := &testEnv{Cluster: c}
 	var err error
 	if w.root, err = w.Nodes[0].Client(w.Keys.Root); err != nil {
 		t.Fatal(err)
@@ -125,12 +131,19 @@ func (b *safeBuffer) String() string {
 
 func start(t *testing.T, args ...string) *runningAgent {
 	t.Helper()
+	return startProgram(t, agent.Main, args...)
+}
+
+type program func(ctx context.Context, args []string, stdout, stderr io.Writer) int
+
+func startProgram(t *testing.T, main program, args ...string) *runningAgent {
+	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &runningAgent{done: make(chan struct{}), log: new(safeBuffer)}
 	code := 0
 	go func() {
 		defer close(r.done)
-		code = agent.Main(ctx, args, r.log, r.log)
+		code = main(ctx, args, r.log, r.log)
 	}()
 	r.stop = func() int { cancel(); <-r.done; return code }
 	t.Cleanup(func() {

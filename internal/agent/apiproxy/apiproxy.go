@@ -235,7 +235,7 @@ func (s *Server) checkToken(r *http.Response) {
 		io.Reader
 		io.Closer
 	}{body, r.Body}
-	if start, _ := body.Peek(body.Size()); !bytes.Contains(start, []byte("invalid token")) {
+	if start, _ := body.Peek(body.Size()); !mentionsInvalidToken(start) {
 		return
 	}
 
@@ -250,6 +250,9 @@ func (s *Server) checkToken(r *http.Response) {
 		s.Login.RecheckToken()
 	}
 }
+
+// mentionsInvalidToken tells an unknown token from a policy denial. Vault's API has no other sign of that.
+func mentionsInvalidToken(body []byte) bool { return bytes.Contains(body, []byte("invalid token")) }
 
 // awaitToken returns the auto-auth token, waiting up to firstLoginTimeout for the first login.
 func (s *Server) awaitToken(ctx context.Context) string {

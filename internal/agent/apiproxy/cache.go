@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -26,10 +25,10 @@ import (
 
 const (
 	maxBodySize = 1 << 20 // in bytes; larger requests and responses are not cached
-	maxEntries  = 10_000  // when the cache is full, the oldest entry is evicted
+	maxEntries  = 10_000
 )
 
-// cache stores responses that contain a token or a leased secret, and renews them. It forwards a miss to the server.
+// cache renews the tokens and leases that pass through it. It serves a response again if reuseOf allows that, and the server confirms it.
 type cache struct {
 	next       http.Handler
 	client     *api.Client
@@ -63,9 +62,12 @@ type cachedResponse struct {
 type entry struct {
 	cachedResponse
 	key                   string
-	issuedToken, accessor string // the token in the response, and its accessor
-	isOrphan              bool   // issuedToken outlives the token that requested it
+	reuse                 reuse
+	auth                  *api.SecretAuth // nil for a lease
+	issuedToken, accessor string          // the token in the response, and its accessor
+	isOrphan              bool            // issuedToken outlives the token that requested it
 	leaseID               string
+	isCertificate         bool
 	cancel                context.CancelFunc
 	renewals              chan *api.Secret // the response to a client's latest renewal; senders hold cache.mu
 }
@@ -114,16 +116,30 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Body = io.NopCloser(bytes.NewReader(body))
 
 	key := cacheKey(r, body)
+	var response *bufferedResponse
 	if cached := c.lookup(r.Context(), key); cached != nil {
-		c.hit.Add(1)
-		cached.write(w)
-		return
+		var confirmed bool
+		confirmed, response = c.confirm(r, body, cached)
+		if confirmed {
+			c.hit.Add(1)
+			cached.write(w)
+			return
+		}
+
+		// Otherwise the next outage would undo the refusal.
+		if response == nil || !response.isOutage() {
+			c.forEachMatching(func(e *entry) bool { return e == cached }, c.detach)
+		}
 	}
 
 	c.miss.Add(1)
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
-	c.next.ServeHTTP(recorded, r)
+	if response != nil {
+		response.writeTo(recorded)
+	} else {
+		c.next.ServeHTTP(recorded, r)
+	}
 
 	c.evictRevoked(r, body, recorded.status)
 
@@ -135,7 +151,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // isCacheable reports whether the response to r may be stored in the cache or served from it.
 func isCacheable(r *http.Request) bool {
-	if r.Header.Get("Upgrade") != "" || targetsSnapshot(r) {
+	if r.Header.Get("Upgrade") != "" {
 		return false
 	}
 	if r.ContentLength < 0 || r.ContentLength > maxBodySize {
@@ -176,30 +192,6 @@ func (c *cache) forwardRenewal(w http.ResponseWriter, r *http.Request) {
 	e.renewals <- secret
 }
 
-// targetsSnapshot reports whether a request header selects a loaded snapshot. Such a request must not be served from
-// the cache, which holds live data. A snapshot ID in the query string needs no such check, because the query is part of the cache
-// key. Secrets read from a snapshot have no lease, so they are never cached.
-func targetsSnapshot(r *http.Request) bool {
-	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
-}
-
-// cacheKey hashes the parts of a request that can affect the response.
-func cacheKey(r *http.Request, body []byte) string {
-	sum := sha256.New()
-	for _, part := range []string{
-		r.Method,
-		r.URL.RequestURI(),
-		r.Header.Get("X-Vault-Token"),
-		r.Header.Get("Authorization"),
-		r.Header.Get("X-Vault-Namespace"),
-		r.Header.Get("X-Vault-Wrap-TTL"),
-	} {
-		fmt.Fprintf(sum, "%q", part)
-	}
-	sum.Write(body)
-	return string(sum.Sum(nil))
-}
-
 func (e *entry) write(w http.ResponseWriter) {
 	for name, values := range e.Header {
 		w.Header()[name] = values
@@ -210,32 +202,6 @@ func (e *entry) write(w http.ResponseWriter) {
 	w.WriteHeader(e.Status)
 	_, _ = w.Write(e.Body)
 }
-
-// recorder keeps a copy of a response, unless the body is larger than maxBodySize.
-type recorder struct {
-	http.ResponseWriter
-	status   int
-	body     bytes.Buffer
-	tooLarge bool
-}
-
-func (r *recorder) WriteHeader(status int) {
-	r.status = status
-	r.ResponseWriter.WriteHeader(status)
-}
-
-func (r *recorder) Write(part []byte) (int, error) {
-	if r.body.Len()+len(part) > maxBodySize {
-		r.tooLarge = true
-	}
-	if !r.tooLarge {
-		r.body.Write(part)
-	}
-	return r.ResponseWriter.Write(part)
-}
-
-// Unwrap lets http.ResponseController flush the underlying ResponseWriter.
-func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // trackLease caches a response that contains a token or lease, and starts renewing that token or lease. It
 // ignores other responses. It also ignores a response if the request has a token that the agent does not manage, because the
@@ -262,7 +228,9 @@ func (c *cache) trackLease(key string, r *http.Request, recorded *recorder) {
 		Body:      bytes.Clone(recorded.body.Bytes()),
 		At:        time.Now(),
 	}, secret)
-	if e.Token != "" && !c.managesToken(e.Token) {
+	hasUnmanagedToken := e.Token != "" && !c.managesToken(e.Token)
+	isUseless := e.reuse == never && !hasToken && !secret.Renewable
+	if hasUnmanagedToken || isUseless {
 		e.cancel()
 		return
 	}
@@ -281,7 +249,15 @@ func (c *cache) managesToken(token string) bool {
 // returned context is canceled when the entry is dropped.
 func newEntry(response cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &entry{cachedResponse: response, leaseID: secret.LeaseID, cancel: cancel, renewals: make(chan *api.Secret, 1)}
+	e := &entry{
+		cachedResponse: response,
+		reuse:          reuseOf(response, secret),
+		auth:           secret.Auth,
+		leaseID:        secret.LeaseID,
+		isCertificate:  secret.Data["serial_number"] != nil,
+		cancel:         cancel,
+		renewals:       make(chan *api.Secret, 1),
+	}
 	if secret.Auth != nil {
 		e.issuedToken, e.accessor = secret.Auth.ClientToken, secret.Auth.Accessor
 		e.isOrphan = secret.Auth.Orphan
@@ -339,7 +315,7 @@ func (c *cache) add(e *entry) {
 	defer c.mu.Unlock()
 
 	if old := c.entries[e.key]; old != nil {
-		old.cancel()
+		c.detach(old) // a concurrent request got it, and its client relies on the renewals
 	}
 	c.entries[e.key] = e
 	c.diskCache.Put(e.recordName(), e.cachedResponse)
@@ -347,13 +323,21 @@ func (c *cache) add(e *entry) {
 	if len(c.entries) <= maxEntries {
 		return
 	}
-	oldest := e
+	victim := e
 	for _, other := range c.entries {
-		if other.At.Before(oldest.At) {
-			oldest = other
+		if other.isLessUsefulThan(victim) {
+			victim = other
 		}
 	}
-	c.drop(oldest)
+	c.drop(victim)
+}
+
+// isLessUsefulThan keeps a flood of one-time logins from evicting the leases that clients ask for again.
+func (e *entry) isLessUsefulThan(other *entry) bool {
+	if (e.reuse == never) != (other.reuse == never) {
+		return e.reuse == never
+	}
+	return e.At.Before(other.At)
 }
 
 // drop removes an entry. If the entry's response contains a token, drop also removes the cached responses to that token's

@@ -17,18 +17,35 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
+// cacheBefore returns a cache that forwards to server, and a function that sends it a write with the auto-auth token.
+func cacheBefore(server http.HandlerFunc, client *api.Client) (c *cache, put func(path string)) {
+	counter := metrics.New(metrics.Options{}).Counter("cache")
+	c = newCache(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, "lookup-self") {
+			server(w, r)
+		}
+	}), client, counter, counter, hclog.NewNullLogger())
+	c.agentToken = func() string { return "t" }
+
+	return c, func(path string) {
+		r := httptest.NewRequest(http.MethodPut, "/v1/"+path, nil)
+		r.Header.Set("X-Vault-Token", "t")
+		c.ServeHTTP(httptest.NewRecorder(), r)
+	}
+}
+
 func TestEveryRenewalReachesTheServer(t *testing.T) {
 	for path, want := range map[string]int{
 		"auth/token/renew": 2, "auth/token/renew-self": 2, "auth/token/renew-accessor": 2, "team/auth/token/renew-self/": 2,
 		"sys/renew": 2, "sys/leases/renew": 2, "sys/leases/renew/db/creds/app/1": 2, "db/creds/renew": 1,
 	} {
-		requests, counter := 0, metrics.New(metrics.Options{}).Counter("cache")
-		c := newCache(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requests := 0
+		c, put := cacheBefore(func(w http.ResponseWriter, _ *http.Request) {
 			requests++
 			io.WriteString(w, `{"lease_id":"db/creds/app/1","lease_duration":60}`)
-		}), nil, counter, counter, hclog.NewNullLogger())
+		}, nil)
 		for range 2 {
-			c.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPut, "/v1/"+path, nil))
+			put(path)
 		}
 		if c.clear(clearRequest{Type: "all"}); requests != want {
 			t.Errorf("%s: the server got %d requests, want %d", path, requests, want)
@@ -42,17 +59,17 @@ func TestRenewalThatShortensALeaseEvictsItInTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		issued, counter := 0, metrics.New(metrics.Options{}).Counter("cache")
-		c := newCache(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		issued := 0
+		c, put := cacheBefore(func(w http.ResponseWriter, r *http.Request) {
 			seconds := "3"
 			if !strings.HasSuffix(r.URL.Path, "renew") {
 				issued, seconds = issued+1, "3600"
 			}
 			io.WriteString(w, `{"lease_id":"db/creds/app/1","lease_duration":`+seconds+`}`)
-		}), client, counter, counter, hclog.NewNullLogger())
+		}, client)
 		go c.run(t.Context())
 		for _, path := range []string{"db/creds/app", "db/creds/app", "sys/leases/renew", "db/creds/app"} {
-			c.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPut, "/v1/"+path, nil))
+			put(path)
 			time.Sleep(4 * time.Second)
 		}
 		if issued != 2 {
@@ -73,7 +90,7 @@ func TestRenewalStartsAfterTheEntryIsAdded(t *testing.T) {
 	defer c.clear(clearRequest{Type: "all"})
 
 	c.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		io.WriteString(w, `{"lease_id":"db/creds/app/1","lease_duration":60}`)
+		io.WriteString(w, `{"lease_id":"db/creds/app/1","lease_duration":60,"renewable":true}`)
 
 		c.mu.Lock() // blocks add
 		go func() {
@@ -251,19 +268,6 @@ func testRenewalWithNamespaceInPath(t *testing.T) {
 	}
 }
 
-func TestRevokeSelfInAChildNamespace(t *testing.T) {
-	c := cacheWithServer(t, func(w http.ResponseWriter, _ *http.Request) { writeError(w, http.StatusForbidden, "invalid token") })
-	_, e := newEntry(cachedResponse{Path: "auth/approle/login"}, &api.Secret{Auth: &api.SecretAuth{ClientToken: "t"}})
-	c.add(e)
-
-	r := httptest.NewRequest(http.MethodPut, "/v1/team/auth/token/revoke-self", nil)
-	r.Header.Set("X-Vault-Token", "t")
-	c.evictRevoked(r, nil, http.StatusNoContent)
-	if len(c.entries) != 0 {
-		t.Error("the revoked token is still cached")
-	}
-}
-
 func TestChunkedRevocation(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPut, "/v1/auth/token/revoke", strings.NewReader(`{"token":"t0"}`))
 	r.ContentLength = -1
@@ -345,38 +349,6 @@ func TestPrefixRevocationOfALeaseInAnUnknownNamespace(t *testing.T) {
 	}
 	if !isRenewed() {
 		t.Error("a lease that may be valid is no longer renewed")
-	}
-}
-
-func TestPrefixRevocationEvictsMFALogins(t *testing.T) {
-	c := cacheWithServer(t, func(w http.ResponseWriter, r *http.Request) {
-		switch requestToken(r) {
-		case "queued":
-			io.WriteString(w, `{"data":{"path":"auth/userpass/login/ann"}}`)
-		case "other-mount":
-			io.WriteString(w, `{"data":{"path":"auth/userpass2/login/ann"}}`)
-		default:
-			writeError(w, http.StatusForbidden, "invalid token")
-		}
-	})
-
-	for _, test := range []struct {
-		token, namespace, body string
-		wantKept               bool
-	}{
-		{"revoked", "", "{}", false},
-		{"queued", "", "{}", false},
-		{"other-mount", "", "{}", true},
-		{"other-namespace", "team", "{}", true},
-		{"use-limited", "", `{"auth":{"num_uses":1}}`, true},
-	} {
-		response := cachedResponse{Namespace: test.namespace, Path: "sys/mfa/validate", Body: []byte(test.body)}
-		isRenewed := addEntry(c, test.token, response, issued(test.token, true))
-
-		revoke(c, "sys/leases/revoke-prefix/auth/userpass", "")
-		if isRenewed() != test.wantKept {
-			t.Errorf("%s: kept is %t", test.token, isRenewed())
-		}
 	}
 }
 

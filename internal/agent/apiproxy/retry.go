@@ -2,6 +2,7 @@ package apiproxy
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -15,6 +16,15 @@ import (
 // maxRetryBodySize is the size of the largest request body that is buffered for retries.
 const maxRetryBodySize = 1 << 20
 
+// noRetryHeader marks an error response if the server did part of the request.
+const noRetryHeader = "X-Strongroom-No-Retry"
+
+type noRetriesKey struct{}
+
+func withoutRetries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noRetriesKey{}, true)
+}
+
 // retryTransport retries a request only if the request is known to have had no effect. That is the case if the connection could
 // not be established, or if the node responded that it cannot serve requests.
 type retryTransport struct {
@@ -24,7 +34,8 @@ type retryTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	retryable := p.retries > 0 && r.Header.Get("Upgrade") == "" && r.URL.Path != "/v1/sys/health"
+	wantsRetries := p.retries > 0 && r.Context().Value(noRetriesKey{}) == nil
+	retryable := wantsRetries && r.Header.Get("Upgrade") == "" && r.URL.Path != "/v1/sys/health"
 	hasBody := r.Body != nil && r.Body != http.NoBody
 	fitsBuffer := r.ContentLength >= 0 && r.ContentLength <= maxRetryBodySize
 	if hasBody && !fitsBuffer {
@@ -69,7 +80,7 @@ func wasNotServed(response *http.Response, err error) bool {
 	if err != nil {
 		return errors.As(err, &opErr) && opErr.Op == "dial"
 	}
-	if response.Header.Get("X-Strongroom-No-Retry") != "" { // the server did part of the request
+	if response.Header.Get(noRetryHeader) != "" {
 		return false
 	}
 	return response.StatusCode == http.StatusServiceUnavailable || response.StatusCode == http.StatusPreconditionFailed

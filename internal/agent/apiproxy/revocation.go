@@ -3,7 +3,6 @@ package apiproxy
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -11,8 +10,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
 type revocationParams struct {
@@ -92,6 +89,7 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 		id := strings.Trim(cmp.Or(params.Lease, strings.TrimSpace(inPath)), "/")
 		revoked = func(e *entry) bool { return id != "" && e.leaseID == id }
 	default:
+		c.evictCertificates(r)
 		return
 	}
 
@@ -119,54 +117,25 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 	}
 	c.forEachMatching(func(e *entry) bool { return matches(e) && mayStayValid(e) }, c.detach)
 	c.evictMatching(func(e *entry) bool { return matches(e) && !mayStayValid(e) })
-
-	if byPrefix && status < 300 && isUnder(inPath, "auth") {
-		c.evictMFALogins(r.Context(), namespace, inPath)
-	}
-
-	// A token can also revoke itself in a child namespace. Only the server can tell that from a KV write.
-	if token := requestToken(r); route == "auth/token/revoke-self" && token != "" {
-		c.evictIfInvalid(r.Context(), token)
-	}
 }
 
-// evictMFALogins evicts the tokens from sys/mfa/validate whose login path is under a revoked prefix. Only the server knows that path.
-func (c *cache) evictMFALogins(ctx context.Context, namespace, prefix string) {
-	isMFALogin := func(e *entry) bool { return e.hasLeaseUnder("sys/mfa/validate") && e.fullNamespace() == namespace }
-	var logins []*entry
-	c.forEachMatching(isMFALogin, func(e *entry) { logins = append(logins, e) })
-
-	for _, e := range logins {
-		if e.hasUseLimit() { // a lookup would consume a use
-			continue
-		}
-		client, err := remote.CloneWith(c.client, namespace, e.issuedToken)
-		if err != nil {
-			continue
-		}
-
-		token, err := client.Auth().Token().LookupSelfWithContext(ctx)
-		var loginPath string
-		if token != nil { // its revocation may be queued
-			loginPath, _ = token.Data["path"].(string)
-		}
-		if remote.IsInvalidToken(err) || isUnder(loginPath, prefix) {
-			c.evict(e, err)
-		}
-	}
+// evictCertificates evicts all of a PKI mount's certificates after r has revoked one. That is harmless, because none is renewed.
+func (c *cache) evictCertificates(r *http.Request) {
+	mount := joinNamespace(r.Header.Get("X-Vault-Namespace"), path.Dir(strings.TrimPrefix(r.URL.Path, "/v1/")))
+	c.evictMatching(func(e *entry) bool { return e.isCertificate && isUnder(joinNamespace(e.Namespace, e.Path), mount) })
 }
 
-func (e *entry) hasUseLimit() bool {
+func (r cachedResponse) hasUseLimit() bool {
 	var response struct {
 		Auth struct {
 			Uses int `json:"num_uses"`
 		} `json:"auth"`
 	}
-	return json.Unmarshal(e.Body, &response) != nil || response.Auth.Uses != 0
+	return json.Unmarshal(r.Body, &response) != nil || response.Auth.Uses != 0
 }
 
 // isUnwrapped reports whether the response was wrapped. If so, the namespace of its lease is unknown.
-func (e *entry) isUnwrapped() bool { return strings.HasSuffix(e.Path, "sys/wrapping/unwrap") }
+func (r cachedResponse) isUnwrapped() bool { return unwrapPath.MatchString(r.Path) }
 
 // hasLeaseUnder reports whether the entry's lease ID starts with prefix. Only whole path segments match.
 func (e *entry) hasLeaseUnder(prefix string) bool {
