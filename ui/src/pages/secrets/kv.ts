@@ -1,6 +1,6 @@
 import { infiniteQueryOptions, queryOptions, useQuery } from '@tanstack/react-query'
 import { useParams } from '@tanstack/react-router'
-import { type Envelope, list, readIn, remove, request, type WrapInfo, writeIn } from '../../api/client'
+import { type Envelope, list, readIn, remove, request, writeIn } from '../../api/client'
 import { now } from '../../api/clock'
 import { ApiError, isMissing } from '../../api/errors'
 import type { Keys, KvAttributedVersion, KvSecret } from '../../api/generated'
@@ -141,13 +141,6 @@ export async function changeSecret(kv: Kv, path: string, from: Data, data: Data,
     if (!isMissing(e)) throw e
     await writeSecret(kv, path, data, cas) // the version is deleted: there is nothing to change
   }
-}
-
-/** Hands out the secret as a token that works once, for so many seconds. */
-export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeconds: number): Promise<WrapInfo> {
-  const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query: { version: version || undefined } })
-  if (!answer.wrap_info) throw new Error('The server did not wrap the response.')
-  return answer.wrap_info
 }
 
 export const undelete = (kv: Kv, path: string, version: number) => writeIn('kv-v2', kv.mount, `undelete/${path}`, { versions: [String(version)] })
