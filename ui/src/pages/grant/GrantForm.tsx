@@ -126,7 +126,8 @@ function requiredRights(grantee: Grantee, policy: { name: string; isNew: boolean
 function describeLevel(target: Target, level: Level) {
   const what = isFolder(target) ? 'secrets in this folder and its subfolders' : 'this secret'
   if (level === 'viewer') return target.kv.v2 ? `Can read ${what}, including earlier versions.` : `Can read ${what}.`
-  return target.kv.v2 ? `Can read, write, delete and undelete ${what}. Cannot destroy versions.` : `Can read and write ${what}. Cannot delete.`
+  if (!target.kv.v2) return `Can read and write ${what}. Cannot delete, but each write destroys the previous value.`
+  return `Can read, write, delete and undelete ${what}. Writes beyond the version limit, 10 by default, destroy the oldest versions.`
 }
 
 function GranteeField({ all, value, onChange }: { all: Grantee[]; value?: Grantee; onChange: (grantee?: Grantee) => void }) {

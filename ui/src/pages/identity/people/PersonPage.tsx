@@ -32,7 +32,10 @@ export function PersonPage({ person, settings, notice }: { person: Person; setti
     <div className="stack">
       {notice}
       {person.entity?.disabled && (
-        <Note kind="warn">Blocked: they cannot sign in, and their tokens are refused. To undo this, clear “Disabled” in Settings.</Note>
+        <Note kind="warn">
+          Blocked: they cannot sign in, and their tokens are refused. Their leases and unopened links stay valid, as do tokens that they created as orphans or
+          in another namespace. To undo this, clear “Disabled” in Settings.
+        </Note>
       )}
       <Logins person={person} offersFactor={!isApplication} />
       {person.entity && <Groups entity={person.entity} />}

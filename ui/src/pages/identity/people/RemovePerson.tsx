@@ -3,6 +3,7 @@ import { useNavigate } from '@tanstack/react-router'
 import type { Confirmed } from '../../../api/permits'
 import { Confirm, Note, toast } from '../../../kit'
 import { externalLogins, mountName, type Person } from './person'
+import { Remains } from './Remains'
 import { EntityGone, removePerson } from './remove'
 
 export function RemovePerson({ person, onClose }: { person: Person; onClose: () => void }) {
@@ -27,14 +28,17 @@ export function RemovePerson({ person, onClose }: { person: Person; onClose: () 
   return (
     <Confirm title={`Remove ${person.label}?`} action="Remove" typed={person.label} waits run={run} onClose={onClose}>
       <div className="stack-s">
-        <p>They are blocked at once. Their userpass logins are deleted, and their tokens, child tokens and leases are revoked. This cannot be undone.</p>
+        <p>
+          They are blocked at once, and their userpass logins are deleted. Their service tokens are revoked, with child tokens and leases. This cannot be
+          undone.
+        </p>
         {external.length > 0 && (
           <Note kind="warn">
             Their {external.join(' and ')} login cannot be deleted here. They stay listed as blocked, because deleting their entity would let them sign in
             again.
           </Note>
         )}
-        <p>Orphan tokens, secret IDs and certificates that they created can stay valid. So can logins in other namespaces, and secrets that they copied.</p>
+        <Remains batchTokens="refused" />
         <p>Secrets are kept. If a policy grants folders by username, the next person with this name gets theirs.</p>
       </div>
     </Confirm>

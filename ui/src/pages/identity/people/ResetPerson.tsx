@@ -7,6 +7,7 @@ import { Check, Confirm, Note, toast } from '../../../kit'
 import { methods } from '../../factors/factors'
 import { random } from '../../secrets/Generate'
 import { externalLogins, hasPassword, type Login, mountName, type Person, sameLogins, username, userPath } from './person'
+import { Remains } from './Remains'
 import { reload } from './remove'
 import { useRights } from './rights'
 import { runSteps, type Step } from './steps'
@@ -116,7 +117,10 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
           </Check>
         )}
         {sessions && (
-          <p className="small">Child tokens and leases are revoked too. Orphan tokens that they created, and batch tokens from a login, stay valid.</p>
+          <div className="stack-s small">
+            <p>Service tokens are revoked, with child tokens and leases.</p>
+            <Remains batchTokens="valid" />
+          </div>
         )}
         {keepsPendingLogins && <p className="small">A sign-in that is waiting for a second factor can still finish, for up to 5 minutes.</p>}
         {isSelf && <p className="small">Change your own password under “Password and second factors”.</p>}
