@@ -11,6 +11,7 @@ import * as newcomer from './newcomer.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pkiRights from './pki-rights.mjs'
+import * as promises from './promises.mjs'
 import * as reports from './reports.mjs'
 import * as search from './search.mjs'
 import * as secrets from './secrets.mjs'
@@ -66,6 +67,14 @@ const parts = {
     ['people: add, reset and remove', people.lifecycle],
     ['people: guards', people.guards],
     ['people: a reset before the rights have loaded', people.lateRights],
+    ['promises: an editor', promises.editor],
+    ['promises: share once', promises.share],
+    ['promises: reset, block and remove a person', promises.person],
+    ['promises: revocations', promises.revocations],
+    ['promises: deleted keys and versions', promises.copies],
+    ['promises: a copy at the version limit', promises.versionLimit],
+    ['promises: CRLs', promises.crls],
+    ['promises: an LDAP user', promises.ldapUser],
     ['lists: details and selection', lists.selection],
     ['compare: few rights and concurrent changes', compare.guards],
     ['a row keeps its input', values.keepInput],

@@ -80,7 +80,8 @@ export default function Methods() {
               onClose={() => setAsk(undefined)}
               run={(confirmed) => remove(`sys/auth/${ask.path}`, confirmed).then(changed)}
             >
-              Its roles and configuration are deleted, and all tokens issued through it are revoked. This cannot be undone.
+              Its roles and configuration are deleted, and all tokens issued through it are revoked. Leases of its batch tokens stay valid until they expire.
+              This cannot be undone.
             </Confirm>
           )}
         </div>

@@ -110,7 +110,7 @@ export const kinds: Record<string, Kind> = {
         one: 'user',
         many: 'users',
         first: ['policies', 'groups'],
-        deleted: 'The user can still sign in, but gets only the policies of their directory groups.',
+        deleted: 'The user can still sign in, but no longer gets the policies and groups that are set here.',
       },
     ],
   },

@@ -61,7 +61,8 @@ function Revoke({ mount, serial, name }: { mount: string; serial: string; name: 
             toast('Revoked.')
           }}
         >
-          Clients that check the CRL or OCSP will reject this certificate (<span className="break">{name}</span>). This cannot be undone.
+          Clients that check the CRL or OCSP will reject this certificate (<span className="break">{name}</span>). If CRLs are rebuilt only on a schedule,
+          rotate them to list it now. This cannot be undone.
         </Confirm>
       )}
     </>

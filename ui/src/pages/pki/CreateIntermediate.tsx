@@ -62,7 +62,10 @@ function GenerateCsr({ mount, onDone }: { mount: string; onDone: (csr: string) =
     onDone(data.csr)
   }
   return (
-    <Card title="1. Generate a CSR" about="The new key never leaves the server. If you already have the signed certificate, skip to step 2.">
+    <Card
+      title="1. Generate a CSR"
+      about="The new key leaves the server only in snapshots and exports of the whole cluster. If you already have the signed certificate, skip to step 2."
+    >
       <Allowed path={`${mount}intermediate/generate/internal`} what="update" to="not generate a CSR here">
         <RequestForm
           mount={mount}

@@ -21,7 +21,7 @@ export function CreateRoot({ mount }: { mount: string }) {
       <PageHead
         above={<Back mount={mount} />}
         title="Create a root"
-        about="A root is a self-signed CA certificate. The key that this form generates never leaves the server. To create a root with an exportable key, use the command line."
+        about="A root is a self-signed CA certificate. The key that this form generates leaves the server only in snapshots and exports of the whole cluster. To create a root with an exportable key, use the command line."
       />
       <Allowed path={`${mount}root/generate/internal`} what="update" to="not create a root here">
         <div className="card pad">

@@ -117,7 +117,7 @@ function Rotate({ mount, byRead }: { mount: string; byRead: boolean }) {
       </Button>
       {asking && (
         <Confirm title="Rotate the CRLs?" action="Rotate" look="primary" run={run} onClose={() => ask(false)}>
-          Every issuer signs a new CRL, which includes the latest revocations. Clients may keep a cached CRL until it expires.
+          Every issuer that may sign CRLs signs a new one, which includes the latest revocations. Clients may keep a cached CRL until it expires.
         </Confirm>
       )}
     </>

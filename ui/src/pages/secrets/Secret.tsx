@@ -66,6 +66,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   // An open editor keeps its rows, even if a refetch finds the secret changed or deleted.
   const [edit, setEdit] = useState<ValueEdit>()
   const values = edit ? edit.start : data?.data
+  const mayWrap = useMay('sys/wrapping/wrap', 'update')
   const mayUpdate = useMay(paths.data, 'update')
   const mayPatch = useMay(kv.v2 ? paths.data : '', 'patch')
   const mayChange = mayUpdate || mayPatch
@@ -99,7 +100,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: !!meta && may(paths.meta, 'read') })
 
   const more: MenuEntry[] = [
-    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
+    ...(data?.data && mayWrap ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [
@@ -288,7 +289,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           }
           onClose={() => setDestroying(undefined)}
         >
-          Its data is deleted permanently. This cannot be undone.
+          Its data is deleted, and you cannot undelete it. Earlier snapshots and exports still contain it.
         </Confirm>
       )}
       {ask === 'all' && (

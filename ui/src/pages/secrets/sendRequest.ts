@@ -19,12 +19,13 @@ export interface Target {
   stores: boolean
 }
 
-const totpKey = 'The key’s shared secret will be lost, and you cannot export a copy first. Authenticator apps that use this key must be set up again.'
+const totpKey =
+  'The key’s shared secret will be lost. Only a snapshot or an export of the whole cluster can bring it back. Authenticator apps that use this key must be set up again.'
 
 /** What a confirmation says is lost, by action, engine type and pattern. */
 const losses: Record<string, string> = {
   'Delete ssh config/ca':
-    'The private key of the CA is deleted. You cannot export that key, so a snapshot is the only way to get it back. Hosts that trust this CA will refuse certificates from a new CA.',
+    'The private key of the CA is deleted. Only a snapshot or an export of the whole cluster can bring it back. Hosts that trust this CA will refuse certificates from a new CA.',
   'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses a new key until you delete the current CA.',
   'Delete ssh config/zeroaddress':
     'The roles in this list no longer accept every IP address. Each of these roles then accepts only the addresses in its own CIDR list.',

@@ -66,8 +66,8 @@ function DeleteCa({ mount }: { mount: string }) {
       </Button>
       {asking && (
         <Confirm title={`Delete the CA of ${mount}?`} action="Delete" typed={mount.slice(0, -1)} onClose={() => setAsking(false)} run={run}>
-          The CA’s private key is deleted. You cannot export that key, so a snapshot is the only way to get it back. This engine cannot sign keys until you set
-          up a new CA. Every host must then trust the new CA. Existing certificates stay valid on hosts that trust the old key.
+          The CA’s private key is deleted. Only a snapshot or an export of the whole cluster can bring it back. This engine cannot sign keys until you set up a
+          new CA. Every host must then trust the new CA. Existing certificates stay valid on hosts that trust the old key.
         </Confirm>
       )}
     </>

@@ -51,7 +51,10 @@ export function CaSetup({ mount }: { mount: string }) {
       </div>
     )
   return (
-    <Card title="Set up the CA" about="The CA signs every certificate that this engine issues. The CA’s private key can never be exported.">
+    <Card
+      title="Set up the CA"
+      about="The CA signs every certificate that this engine issues. The CA’s private key leaves the server only in snapshots and exports of the whole cluster."
+    >
       <ActForm action={`${label} CA`} onSubmit={create}>
         <div>
           <Segments label="Source of the key" value={source} options={options} onChange={setSource} />

@@ -115,7 +115,8 @@ export function Leases() {
             write(`sys/leases/revoke-prefix/${at.replace(/\/$/, '')}`, {}, confirmed).then(() => client.invalidateQueries({ queryKey: ['leases'] }))
           }
         >
-          All tokens and credentials below this path are revoked immediately. Applications that use them lose access.
+          All leases below this path are revoked, with their tokens and credentials. Applications that use them lose access. Batch tokens from a login have no
+          lease, and stay valid until they expire.
         </Confirm>
       )}
     </div>

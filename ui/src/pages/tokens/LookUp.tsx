@@ -180,7 +180,7 @@ export function LookUp({ given }: { given: string }) {
           <strong>
             <TokenName token={t} />
           </strong>
-          , its child tokens and their leases are revoked immediately.
+          and its child tokens are revoked immediately. Their leases are revoked in the background.
         </Confirm>
       )}
     </div>

@@ -6,6 +6,6 @@ export const keys: Collection = {
   one: 'key',
   about: 'Generate a key for an authenticator app, or import one from another service.',
   deleted:
-    'The key’s shared secret will be lost, and you cannot export a copy first. The server can no longer generate or validate codes for this key. This cannot be undone.',
+    'The key’s shared secret will be lost. Only a snapshot or an export of the whole cluster can bring it back. The server can no longer generate or validate codes for this key.',
   createNeeds: 'update',
 }

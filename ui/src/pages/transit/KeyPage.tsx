@@ -94,7 +94,7 @@ function Actions({ mount, name, info, may }: { mount: string; name: string; info
       )}
       {asking === 'delete' && (
         <Confirm title={`Delete ${name}?`} action="Delete" typed={name} onClose={() => ask(undefined)} run={deleteKey}>
-          Data that was encrypted with this key can never be decrypted again.
+          This engine can no longer decrypt data that was encrypted with this key. Earlier snapshots, exports and backups still contain the key.
         </Confirm>
       )}
     </>

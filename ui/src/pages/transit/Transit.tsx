@@ -37,7 +37,7 @@ function Keys({ mount }: { mount: string }) {
       <PageHead
         above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
         title={mount}
-        about="Encryption and signatures as a service. A key never leaves the server unless you make it exportable."
+        about="Encryption and signatures as a service. Unless you make it exportable, a key leaves the server only in snapshots and exports of the whole cluster."
       >
         {mayCreate && (
           <Button look="primary" icon="plus" onPress={() => create(true)} data-create>
