@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/coder/websocket"
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
@@ -66,6 +67,42 @@ listener "tcp" {
 	if got := fetchHeaders(t, "http://"+plain+"/nothing", header).Header["X-Team"]; got != nil {
 		t.Errorf("the other listener sends X-Team %q", got)
 	}
+}
+
+func TestCustomContentSecurityPolicy(t *testing.T) {
+	address := freeport.Addr(t)
+	s := startConfigured(t, fmt.Sprintf(`ui = true
+storage "inmem" {}
+listener "tcp" {
+  address     = %q
+  tls_disable = true
+  custom_response_headers {
+    "default" = { "content-security-policy" = ["connect-src 'self' https://a.example"] }
+  }
+}`, address))
+
+	expect := func(path string, directives ...string) {
+		t.Helper()
+		got := strings.Split(fetchHeaders(t, "http://"+address+path, http.Header{}).Header.Get("Content-Security-Policy"), "; ")
+		for _, directive := range append(directives, "connect-src 'self' https://a.example", "frame-ancestors 'none'") {
+			if !slices.Contains(got, directive) {
+				t.Errorf("%s lacks %s: %q", path, directive, got)
+			}
+		}
+	}
+	expect("/ui/", "script-src 'self'")
+	expect("/v1/sys/health", "default-src 'none'")
+
+	_, root := initAndUnseal(t, s)
+	client, err := api.NewClient(&api.Config{Address: "http://" + address})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.SetToken(root)
+	if _, err := client.Logical().Write("sys/config/ui/headers/content-security-POLICY", map[string]any{"values": "img-src 'none'"}); err != nil {
+		t.Fatal(err)
+	}
+	expect("/ui/", "script-src 'self'", "img-src 'none'")
 }
 
 func TestInvalidCustomHeadersAreSkippedByName(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 // CustomHeaders are response headers that an operator chose. The key is a status such as "404", a class such as "4xx",
 // or "default". For each header the most specific key wins, and replaces the server's own value.
+// Only a Content-Security-Policy is merged with it.
 type CustomHeaders map[string]http.Header
 
 // Serve calls next, and adds the headers to its response.
@@ -36,9 +37,15 @@ func (w *customWriter) apply(status int) {
 	w.applied = true
 
 	code := strconv.Itoa(status)
+	custom := http.Header{}
 	for _, key := range []string{"default", code[:1] + "xx", code} {
-		maps.Copy(w.Header(), w.headers[key])
+		maps.Copy(custom, w.headers[key])
 	}
+
+	if policies, ok := custom[cspHeader]; ok {
+		custom[cspHeader] = mergeCSP(w.Header()[cspHeader], policies)
+	}
+	maps.Copy(w.Header(), custom)
 }
 
 func (w *customWriter) WriteHeader(status int) {
