@@ -36,8 +36,10 @@ func kvMoveCommand() *command {
 		name: "mv", synopsis: "Move a secret or folder", activity: "Moving", status: statusEarly,
 		usage: "[options] SOURCE TARGET", min: 2, max: 2, output: formatted,
 		help: `
-Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A source is kept if it changed
-meanwhile, or if the copy would expire sooner. You can repeat an interrupted run.
+Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A new target also gets the
+source's settings, such as max_versions and delete_version_after, whose period starts again. A source is kept if it
+changed meanwhile, if the copy would expire sooner, or if only the source expires. You can repeat an
+interrupted run.
 
     $ {cmd} -recursive secret/old/ secret/new/
 
@@ -97,7 +99,9 @@ func (k *kvCopy) run(ctx context.Context, c *call, client *api.Client) error {
 func (k *kvCopy) checkConflicts(ctx context.Context, tree kvTree) error {
 	var conflicts []copyResult
 	checked := 0
-	plan := func(name string) (copyResult, error) { return k.transfer(ctx, name, true) }
+	asCopy := *k
+	asCopy.move = false // a move has the same conflicts, but needs more requests
+	plan := func(name string) (copyResult, error) { return asCopy.transfer(ctx, name, true) }
 	err := forEachKVPath(ctx, tree.names, plan, func(result copyResult, _ error) {
 		checked++
 		k.call.statusLine.set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.names)))

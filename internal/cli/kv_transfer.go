@@ -17,11 +17,12 @@ type kvTransfer struct {
 	source, target      kvLocation
 	move, force, dryRun bool
 
-	original    kvSecret // the source, as first read
-	copied      kvSecret // the target, as last read
-	written     bool     // the server confirmed a write to the target
-	deleted     bool     // the server confirmed the deletion of the source
-	newMetadata bool     // the target gets other custom metadata
+	original    kvSecret   // the source, as first read
+	copied      kvSecret   // the target, as last read
+	written     bool       // the server confirmed a write to the target
+	deleted     bool       // the server confirmed the deletion of the source
+	newMetadata bool       // the target gets other custom metadata
+	newSettings kvSettings // what a move has yet to write to the target
 	result      copyResult
 }
 
@@ -102,6 +103,9 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 	if err != nil || outcome == copyConflict {
 		return outcome, err
 	}
+	if err := t.client.retryRateLimited(ctx, t.writeSettings); err != nil {
+		return "", err
+	}
 	if err := t.copyCustomMetadata(ctx); err != nil {
 		return "", err
 	}
@@ -109,12 +113,8 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 		outcome = copyCopied
 	}
 
-	if t.copied.expiresBefore(t.original) {
-		expiry := fmt.Sprintf("%s expires at %s, because of delete_version_after", t.target, t.copied.expires.Format(time.RFC3339))
-		if t.move {
-			return "", answerf("%s was kept: %s. If you accept that, delete the source yourself", t.source, expiry)
-		}
-		t.warnf("%s.", expiry)
+	if err := t.checkExpiry(); err != nil {
+		return "", err
 	}
 
 	switch {
@@ -129,19 +129,36 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 // copyData writes the target if it differs, and reads it back.
 func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 	existing, err := t.client.read(ctx, t.target)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case existing.hasDataOf(t.original):
+	}
+
+	isEqual := existing.hasDataOf(t.original)
+	if existing.exists() && !isEqual && !t.force {
+		return copyConflict, nil
+	}
+
+	if t.move && !t.written { // after a rate limit, the existing version may be this transfer's own
+		t.result.Warnings = nil
+		if t.newSettings, err = t.planSettings(ctx, existing); err != nil {
+			return "", err
+		}
+	}
+
+	switch {
+	case isEqual:
 		t.copied = existing
 		return copyUnchanged, nil
-	case existing.exists() && !t.force:
-		return copyConflict, nil
 	case t.dryRun:
 		t.result.Overwritten = existing.exists()
 		return copyCopied, nil
 	}
 
+	if !t.original.expires.IsZero() { // delete_version_after applies only to later writes
+		if err := t.writeSettings(ctx); err != nil {
+			return "", err
+		}
+	}
 	if err := t.writeTarget(ctx, existing.version); err != nil {
 		return "", err
 	}

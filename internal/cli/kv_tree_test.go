@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -21,6 +23,8 @@ func TestKVTree(t *testing.T) {
 		"conflicts":   (*treeTest).overwritesOnlyWithForce,
 		"history":     (*treeTest).keepsHistory,
 		"metadata":    (*treeTest).copiesMetadata,
+		"settings":    (*treeTest).movesSettings,
+		"expiry":      (*treeTest).neverMakesASecretPermanent,
 		"races":       (*treeTest).keepsConcurrentWrites,
 		"opposite":    (*treeTest).survivesOppositeMoves,
 		"interrupt":   (*treeTest).finishesMoveInFlight,
@@ -123,6 +127,70 @@ func (t *treeTest) copiesMetadata() {
 
 	t.login("v2/data/* create read")
 	t.kv("cp v2/a v2/c", 0, "custom metadata", "permission denied")
+}
+
+func (t *treeTest) movesSettings() {
+	t.put(treeData, "v2/a", "v2/old", "v2/old", "v2/old")
+	t.write("v2/metadata/a", `{"max_versions":1,"cas_required":true,"delete_version_after":"1h"}`) // version 1 stays permanent
+	t.kv("mv -dry-run v2/a v2/b", 0)
+	t.expectField("v2/metadata/b", "", "null")
+
+	t.at(2, "GET v2/data/b").response = answer{429, `{"errors":["rate limit quota exceeded"]}`}
+	if out := t.kv("mv v2/a v2/b", 0); strings.Contains(out, "WARNING") {
+		t.Error(out)
+	}
+	t.expectField("v2/metadata/b", "max_versions", "1")
+	t.expectField("v2/metadata/b", "cas_required", "true")
+	t.expectField("v2/metadata/b", "delete_version_after", `"1h0m0s"`)
+
+	t.kv("mv v2/b v2/old", 0, "(cas_required, delete_version_after, max_versions): the target keeps its own")
+	t.expectField("v2/metadata/old", "max_versions", "0")
+
+	t.put(treeData, "v2/c", "v2/d", "v2/e")
+	for _, name := range []string{"c", "d", "e"} {
+		t.write("v2/metadata/"+name, `{"max_versions":3}`)
+	}
+	t.kv("mv v2/c v1/c", 0, "(max_versions): KV version 1 has none")
+	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/d* read")
+	t.kv("mv v2/d v2/d2", 0, "(max_versions)", "permission denied")
+	t.kv("mv v2/e v2/e2", 0, "not copied", "permission denied")
+}
+
+func (t *treeTest) neverMakesASecretPermanent() {
+	for mount, lifetime := range map[string]string{"brief": "1h", "forever": "-1s"} {
+		t.write("sys/mounts/"+mount, `{"type":"kv-v2"}`)
+		t.Cleanup(func() { _ = t.root.Sys().Unmount(mount) })
+		poll.Within(t, poll.Timeout, func() error {
+			_, err := t.root.Logical().Write(mount+"/config", map[string]any{"delete_version_after": lifetime})
+			return err
+		})
+	}
+	t.write("v2/metadata/dir/a", `{"delete_version_after":"1h"}`)
+	t.put(treeData, "v2/dir/a", "v2/equal")
+	t.put(treeOther, "v2/other")
+	t.write("brief/data/a", `{"data":`+treeData+`}`)
+
+	t.kv("mv -recursive v2/dir v2/new", 0, "v2/new/a expires at")
+	t.expectField("v2/metadata/new/a", "delete_version_after", `"1h0m0s"`)
+	t.kv("mv brief/a brief/b", 0, "brief/b expires at")
+	t.expectField("brief/metadata/b", "delete_version_after", `"0s"`)
+
+	for _, args := range []string{
+		"v2/new/a v1/x", "-dry-run v2/new/a v1/x", "v2/new/a forever/x", "-force v2/new/a v2/other", "v2/new/a v2/equal", "brief/b v2/x",
+	} {
+		t.kv("mv "+args, 2, "was kept", "delete_version_after")
+	}
+	t.expect(treeOther, "v2/other")
+	t.expect(treeMissing, "v1/x", "v2/x")
+	t.expectField("forever/metadata/x", "", "null")
+	t.kv("cp v2/new/a v2/copy", 0, "v2/copy never expires")
+
+	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/* read")
+	t.kv("mv v2/new/a v2/x", 2, "cannot set delete_version_after", "permission denied")
+	t.expect(treeMissing, "v2/x")
+	t.login("v2/data/* create read", "v2/delete/* update")
+	t.kv("mv v2/new/a v2/x", 2, "was kept", "v2/x never expires")
+	t.expect(treeData, "v2/new/a")
 }
 
 func (t *treeTest) keepsConcurrentWrites() {
@@ -326,7 +394,7 @@ func (t *treeTest) sendsLinearRequests() {
 			{"list -recursive DIR/a/", 2, 1},
 			{"cp -recursive DIR/a/ DIR/b/", 3, 7},
 			{"diff -recursive DIR/a/ DIR/b/", 4, 4},
-			{"mv -recursive DIR/a/ DIR/c/", 3, 11},
+			{"mv -recursive DIR/a/ DIR/c/", 3, 12},
 		} {
 			t.kv(strings.ReplaceAll(command.line, "DIR", fmt.Sprint("v2/", n)), 0)
 			if got, want := int(t.requests.Load()), command.fixed+n*command.perSecret; got != want {
