@@ -24,7 +24,7 @@ context for one command. The name "none" means no context.
 
 Flags and variables override the current context. Its token is not sent if they change the address or CA, or skip
 verification. Redirects to other addresses are refused. If VAULT_ADDR names another server, -context ignores that
-server's variables, including VAULT_TOKEN.
+server's variables, including its token, headers and proxy.
 
 Contexts use neither ~/.vault-token nor a token helper. The agent, the proxy, the kubectl plugin and other tools do
 not use contexts.`,
@@ -324,6 +324,11 @@ func (sys IO) overridingVariables(saved savedContext) []string {
 		api.EnvVaultCAPath:        changesTrust(api.TLSConfig{CAPath: tls.CAPath}),
 		api.EnvVaultSkipVerify:    changesTrust(api.TLSConfig{Insecure: tls.Insecure}),
 		api.EnvVaultTLSServerName: changesTrust(api.TLSConfig{TLSServerName: tls.TLSServerName}),
+	}
+	if sys.addressOverride(saved) != "" { // without the other server's address, its settings would apply to the context
+		for _, name := range append(connectionVariables(), api.EnvVaultMFA, api.EnvVaultSRVLookup) {
+			overrides[name] = sys.env(name) != ""
+		}
 	}
 	return slices.DeleteFunc(sortedKeys(overrides), func(name string) bool { return !overrides[name] })
 }

@@ -96,28 +96,18 @@ func (sys IO) addressOverride(saved savedContext) string {
 	return ""
 }
 
-// dropServerVariables clears the connection options that came from the environment.
+// dropServerVariables rebuilds the server's options from nothing but the flags.
 func (c *call) dropServerVariables() {
-	o := c.options
-	byFlag := map[string]*string{
-		"address":         &o.address,
-		"agent-address":   &o.agentAddress,
-		"ca-cert":         &o.tls.CACert,
-		"ca-path":         &o.tls.CAPath,
-		"client-cert":     &o.tls.ClientCert,
-		"client-key":      &o.tls.ClientKey,
-		"tls-server-name": &o.tls.TLSServerName,
-	}
-	for name, value := range byFlag {
-		if !c.given(name) {
-			*value = ""
+	given := map[string]string{}
+	for _, name := range serverFlags() {
+		if c.given(name) {
+			given[name] = c.flags.Lookup(name).Value.String()
 		}
 	}
 
-	o.tls.CACertBytes = nil
-	o.tls.Insecure = o.tls.Insecure && c.given("tls-skip-verify")
-	if c.env(api.EnvVaultMFA) != "" {
-		o.mfa = o.mfa[1:] // the flags' values follow the variable's
+	c.options.serverOptions = serverOptions{}
+	for name, value := range given {
+		_ = c.flags.Set(name, value) // the flag has accepted this value before
 	}
 }
 
@@ -164,9 +154,6 @@ func (s *contextSelection) resetTLS(config *api.Config) {
 	tls.RootCAs = nil
 	tls.ServerName = ""
 	tls.InsecureSkipVerify = false
-	if s.ignoresVariables {
-		tls.GetClientCertificate = nil
-	}
 }
 
 // confine keeps requests on the context's server.

@@ -15,12 +15,8 @@ import (
 // withNextCommand adds to err a command for the user to run, on the same server and in the same namespace.
 // It leaves out -header and -mfa, which hold secrets.
 func withNextCommand(c *call, err error, advice, command, path string) error {
-	connectionFlags := []string{
-		"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
-		"tls-server-name", "tls-skip-verify", "namespace", "ns",
-	}
 	words := []string{c.words[0], command}
-	for _, name := range connectionFlags {
+	for _, name := range serverFlags() {
 		if c.given(name) {
 			words = append(words, "-"+name+"="+quote(c.flags.Lookup(name).Value.String()))
 		}

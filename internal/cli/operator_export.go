@@ -53,14 +53,16 @@ sudo on sys/storage/export.`,
 	}
 }
 
-func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
-	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
-	client, err := client.CloneWithHeaders()
-	if err != nil {
-		return err
-	}
-	client.SetClientTimeout(0) // the duration depends on the amount of data
+// prepareToStream sets client up for a transfer that can take any time, and can be neither repeated nor wrapped.
+// It does not clone the client, because a clone takes settings from the environment again.
+func prepareToStream(client *api.Client) {
+	client.SetClientTimeout(0)
 	client.SetMaxRetries(0)
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" })
+}
+
+func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
+	prepareToStream(client)
 
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
 	if err := req.SetJSONBody(body); err != nil {

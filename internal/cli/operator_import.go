@@ -40,8 +40,9 @@ snapshot, an 'operator export' file, or the data directory of a stopped server. 
 
 -from copies a running server through its API, and keeps syncing changes until you interrupt the command. The
 command reads the old server with the token in VAULT_FROM_TOKEN, and copies everything that this token can read. The
-report lists what cannot be copied because the API does not expose it. VAULT_HEADERS and the TLS variables apply to
-both servers, and -header only to the new one.
+report lists what cannot be copied because the API does not expose it. The variables for TLS, headers and a proxy
+apply only to the server in VAULT_ADDR. For the old server, write VAULT_FROM_ instead of VAULT_, as in
+VAULT_FROM_HEADERS.
 
     $ {cmd} -from=https://old:8200
 
@@ -209,14 +210,8 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	}
 	defer clear(head.Bytes())
 
-	client.SetCloneToken(true) // without this, the cloned client gets only VAULT_TOKEN, not the token that 'vault login' saved
-	client, err := client.CloneWithHeaders()
-	if err != nil {
-		return nil, err
-	}
-	client.ClearNamespace()    // send the request to the root namespace; a form field names the target namespace
-	client.SetClientTimeout(0) // a large import can take any amount of time
-	client.SetMaxRetries(0)
+	client = client.WithNamespace("") // a form field names the target namespace
+	prepareToStream(client)
 
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())

@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -31,22 +34,40 @@ func (o *oldServer) registerFlags(f *flag.FlagSet) {
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
-// client returns a client for the old server. The library reads the environment, which describes the new server.
-func (o *oldServer) client() (*api.Client, error) {
-	config := trust.DefaultConfig()
+// connectionVariables say how to reach VAULT_ADDR's server. The old server has its own, which oldServerVariable names.
+func connectionVariables() []string {
+	return []string{
+		api.EnvVaultCACert, api.EnvVaultCACertBytes, api.EnvVaultCAPath, api.EnvVaultClientCert, api.EnvVaultClientKey,
+		api.EnvVaultHeaders, api.EnvHTTPProxy, api.EnvVaultProxyAddr, api.EnvVaultSkipVerify, api.EnvVaultTLSServerName,
+	}
+}
+
+func oldServerVariable(name string) string { return strings.Replace(name, "VAULT_", "VAULT_FROM_", 1) }
+
+// isExported reports whether the ordinary variables describe the old server, as when -context selects the new one.
+func (o *oldServer) isExported(sys IO) bool {
+	saved := savedContext{contextServer: contextServer{Address: o.address}}
+	return baseURL(sys.env(api.EnvVaultAddress)) != "" && sys.addressOverride(saved) == ""
+}
+
+// client returns a client for the old server, without a token. It has only that server's settings.
+func (o *oldServer) client(sys IO) (*api.Client, error) {
+	env := func(name string) string { return sys.env(oldServerVariable(name)) }
+	newConfig, newClient := clientConstructors(!o.isExported(sys))
+	config := newConfig()
 	config.Address = o.address
 	config.AgentAddress = ""
-	if o.caFile != "" {
-		config.HttpClient.Transport.(*http.Transport).TLSClientConfig.InsecureSkipVerify = false
-		if err := trust.ConfigureTLS(config, api.TLSConfig{CACert: o.caFile}); err != nil {
-			return nil, usagef("Error reading the CA certificate of the old server: %w", err)
-		}
+	if err := o.configureTransport(config, env); err != nil {
+		return nil, err
 	}
 	trust.Reconnect(config)
 
-	from, err := api.NewClient(config)
+	from, err := newClient(config)
 	if err != nil {
-		return nil, usagef("Error in the address of the old server: %w", err)
+		return nil, usagef("Error creating the client for the old server: %w", err)
+	}
+	if err := addOldServerHeaders(from, env(api.EnvVaultHeaders)); err != nil {
+		return nil, err
 	}
 
 	from.SetWrappingLookupFunc(func(_, _ string) string { return "" })
@@ -58,9 +79,68 @@ func (o *oldServer) client() (*api.Client, error) {
 	return from, nil
 }
 
+func (o *oldServer) configureTransport(config *api.Config, env func(name string) string) error {
+	transport := config.HttpClient.Transport.(*http.Transport)
+	tls := readServerVariables(env).tls
+	if o.caFile != "" {
+		tls.CACert = o.caFile
+		tls.Insecure = false
+		transport.TLSClientConfig.InsecureSkipVerify = false
+	}
+	if err := trust.ConfigureTLS(config, tls); err != nil {
+		return usagef("Error setting up TLS for the old server: %w", err)
+	}
+
+	proxy := cmp.Or(env(api.EnvVaultProxyAddr), env(api.EnvHTTPProxy))
+	if proxy == "" {
+		return nil
+	}
+
+	address, err := url.Parse(proxy)
+	if err != nil || address.Host == "" { // err may quote a password
+		return usagef("The old server's proxy is invalid: set VAULT_FROM_PROXY_ADDR to a URL such as http://proxy:3128")
+	}
+	transport.Proxy = http.ProxyURL(address)
+	return nil
+}
+
+func addOldServerHeaders(from *api.Client, text string) error {
+	if text == "" {
+		return nil
+	}
+
+	var added map[string]string
+	if err := json.Unmarshal([]byte(text), &added); err != nil { // err may quote a credential
+		return usagef(`VAULT_FROM_HEADERS is invalid: set it to a JSON object of strings, such as {"X-Gateway":"key"}`)
+	}
+
+	headers := from.Headers()
+	for name, value := range added {
+		if strings.HasPrefix(http.CanonicalHeaderKey(name), "X-Vault-") {
+			return usagef("Header %q is reserved: remove it from VAULT_FROM_HEADERS", name)
+		}
+		headers.Set(name, value)
+	}
+	from.SetHeaders(headers)
+	return nil
+}
+
+// warnOfUnusedVariables names the settings of the new server that the old one may need too.
+func (o *oldServer) warnOfUnusedVariables(sys IO) {
+	if o.isExported(sys) {
+		return
+	}
+
+	for _, name := range connectionVariables() {
+		if own := oldServerVariable(name); sys.env(name) != "" && sys.env(own) == "" {
+			sys.complain(ansiYellow, fmt.Sprintf("WARNING! %s does not apply to the old server. If that server needs it, set %s.", name, own))
+		}
+	}
+}
+
 // copyFrom copies the old server's data to the new server. Unless -once is set, it then syncs changes until ctx is canceled.
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
-	from, err := o.client()
+	from, err := o.client(c.IO)
 	if err != nil {
 		return nil, err
 	}
@@ -94,5 +174,10 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 		FromStrongroom: err == nil && status.Strongroom != "",
 		Progress:       func(text string) { fmt.Fprintln(c.Stderr, text) },
 	})
-	return m.Run(ctx)
+
+	report, err := m.Run(ctx)
+	if err != nil {
+		o.warnOfUnusedVariables(c.IO)
+	}
+	return report, err
 }

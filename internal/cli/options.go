@@ -15,18 +15,53 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/trust"
 )
 
-// options are the flags that many commands share: how to reach the server, and how to print its answer.
-type options struct {
+// serverOptions describe one server. Their defaults come from the environment, and must not apply to another server.
+type serverOptions struct {
 	address, agentAddress string
 	tls                   api.TLSConfig
 	namespace             string
-	headers               pairs
-	mfa                   values
-	policyOverride        bool
-	noRedirects           bool
-	wrapTTL               ttl
-	curl, policy          bool
-	nonInteractive        bool
+	exportedMFA           values
+}
+
+// serverFlags returns the names of the flags that set serverOptions.
+func serverFlags() []string {
+	return []string{
+		"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
+		"tls-server-name", "tls-skip-verify", "namespace", "ns",
+	}
+}
+
+func readServerVariables(env func(name string) string) serverOptions {
+	s := serverOptions{
+		address:      env(api.EnvVaultAddress),
+		agentAddress: env(api.EnvVaultAgentAddr),
+		namespace:    env(api.EnvVaultNamespace),
+		tls: api.TLSConfig{
+			CACert:        env(api.EnvVaultCACert),
+			CACertBytes:   []byte(env(api.EnvVaultCACertBytes)),
+			CAPath:        env(api.EnvVaultCAPath),
+			ClientCert:    env(api.EnvVaultClientCert),
+			ClientKey:     env(api.EnvVaultClientKey),
+			TLSServerName: env(api.EnvVaultTLSServerName),
+		},
+	}
+	s.tls.Insecure, _ = parseBool(env(api.EnvVaultSkipVerify))
+	if value := env(api.EnvVaultMFA); value != "" {
+		s.exportedMFA = values{value}
+	}
+	return s
+}
+
+// options are the flags that many commands share: how to reach the server, and how to print its response.
+type options struct {
+	serverOptions
+	headers        pairs
+	mfa            values
+	policyOverride bool
+	noRedirects    bool
+	wrapTTL        ttl
+	curl, policy   bool
+	nonInteractive bool
 
 	context   string            // the flag, without VAULT_CONTEXT
 	selection *contextSelection // set by selectContext
@@ -36,25 +71,8 @@ type options struct {
 
 // newOptions takes the defaults from the environment, so that a flag wins over a variable.
 func newOptions(sys IO) *options {
-	o := &options{
-		address:      sys.env(api.EnvVaultAddress),
-		agentAddress: sys.env(api.EnvVaultAgentAddr),
-		namespace:    sys.env(api.EnvVaultNamespace),
-		format:       sys.env("VAULT_FORMAT"),
-		tls: api.TLSConfig{
-			CACert:        sys.env(api.EnvVaultCACert),
-			CACertBytes:   []byte(sys.env(api.EnvVaultCACertBytes)),
-			CAPath:        sys.env(api.EnvVaultCAPath),
-			ClientCert:    sys.env(api.EnvVaultClientCert),
-			ClientKey:     sys.env(api.EnvVaultClientKey),
-			TLSServerName: sys.env(api.EnvVaultTLSServerName),
-		},
-	}
+	o := &options{serverOptions: readServerVariables(sys.env), format: sys.env("VAULT_FORMAT")}
 	o.noRedirects, _ = parseBool(sys.env(api.EnvVaultDisableRedirects))
-	if value := sys.env(api.EnvVaultMFA); value != "" {
-		o.mfa = values{value}
-	}
-	o.tls.Insecure, _ = parseBool(sys.env(api.EnvVaultSkipVerify))
 	if value := sys.env(api.EnvVaultWrapTTL); value != "" {
 		_ = o.wrapTTL.Set(value) // an unreadable value means no wrapping, as with the client library
 	}
@@ -163,7 +181,8 @@ func (c *call) bareClient() (*api.Client, error) {
 	}
 
 	o := c.options
-	config := trust.DefaultConfig()
+	newConfig, newClient := clientConstructors(selection.ignoresVariables)
+	config := newConfig()
 	if config.Error != nil {
 		return nil, usagef("Error reading the environment: %w", config.Error)
 	}
@@ -188,19 +207,16 @@ func (c *call) bareClient() (*api.Client, error) {
 	config.CheckRetry = mayRetry
 	trust.Reconnect(config)
 	selection.confine(config)
-	client, err := api.NewClient(config)
+	client, err := newClient(config)
 	if err != nil {
 		return nil, usagef("Error creating the client: %w", err)
 	}
 	client.SetToken("") // NewClient looks at the process's environment; call.token is what decides
-	if selection.ignoresVariables {
-		client.SetHeaders(http.Header{api.RequestHeaderName: {"true"}}) // VAULT_HEADERS may hold the other server's credentials
-	}
 	client.ClearNamespace()
 	if o.namespace != "" {
 		client.SetNamespace(strings.Trim(o.namespace, "/"))
 	}
-	client.SetMFACreds(o.mfa)
+	client.SetMFACreds(slices.Concat(o.exportedMFA, o.mfa))
 	client.SetPolicyOverride(o.policyOverride)
 	for name, value := range o.headers {
 		client.AddHeader(name, value)
@@ -212,6 +228,14 @@ func (c *call) bareClient() (*api.Client, error) {
 		return o.wrapTTL.text()
 	})
 	return client, nil
+}
+
+// clientConstructors returns the functions that create a client. An isolated client ignores the variables of VAULT_ADDR's server.
+func clientConstructors(isolated bool) (func() *api.Config, func(*api.Config) (*api.Client, error)) {
+	if isolated {
+		return trust.IsolatedConfig, trust.NewIsolatedClient
+	}
+	return trust.DefaultConfig, api.NewClient
 }
 
 func (c *call) token() (string, error) {

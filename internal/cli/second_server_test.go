@@ -1,0 +1,230 @@
+package cli
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"log"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/trust"
+)
+
+// tlsRecorder is a fakeServer behind TLS. It records the name and the client certificate of a connection as headers.
+type tlsRecorder struct {
+	*fakeServer
+	ca, key string // files; ca is also usable as a client certificate
+}
+
+func serveTLS(t *testing.T) tlsRecorder {
+	f := &fakeServer{t: t, answers: map[string]answer{"GET auth/token/lookup-self": ok(`{"data":{"ttl":1}}`)}}
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("Tls", fmt.Sprintf("name=%s certificates=%d", r.TLS.ServerName, len(r.TLS.PeerCertificates)))
+		f.ServeHTTP(w, r)
+	}))
+	s.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
+	s.Config.ErrorLog = log.New(io.Discard, "", 0)
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	f.url = s.URL
+
+	key, err := x509.MarshalPKCS8PrivateKey(s.TLS.Certificates[0].PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := newLaptop(t)
+	return tlsRecorder{
+		fakeServer: f,
+		ca:         files.writeFile("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))),
+		key:        files.writeFile("key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))),
+	}
+}
+
+// takeRequests returns the requests since the last call, without repetitions.
+func (f *fakeServer) takeRequests() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	var requests []string
+	for _, r := range f.seen {
+		header := r.header.Clone()
+		header.Del("Content-Type") // has a random boundary
+		requests = append(requests, fmt.Sprint(r.line, header))
+	}
+	f.seen = nil
+	slices.Sort(requests)
+	return slices.Compact(requests)
+}
+
+// export sets variables for the CLI and for the client library, which reads the process's environment.
+func (l laptop) export(t *testing.T, variables map[string]string) laptop {
+	shell := laptop{l.with().terminal, t}
+	for name, value := range variables {
+		t.Setenv(name, value)
+		shell.env[name] = value
+	}
+	return shell
+}
+
+// firstServerVariables has a value for each variable that must not reach a second server.
+func firstServerVariables(first, proxy string, files tlsRecorder) map[string]string {
+	ca, _ := os.ReadFile(files.ca)
+	return map[string]string{
+		"VAULT_ADDR":            first,
+		"VAULT_AGENT_ADDR":      first,
+		"VAULT_CACERT":          files.ca,
+		"VAULT_CACERT_BYTES":    string(ca),
+		"VAULT_CAPATH":          files.ca,
+		"VAULT_CLIENT_CERT":     files.ca,
+		"VAULT_CLIENT_KEY":      files.key,
+		"VAULT_HEADERS":         `{"Cookie":"of-first"}`,
+		"VAULT_HTTP_PROXY":      proxy,
+		"VAULT_MFA":             "of-first",
+		"VAULT_NAMESPACE":       "of-first",
+		"VAULT_PROXY_ADDR":      proxy,
+		"VAULT_SKIP_VERIFY":     "true",
+		"VAULT_SRV_LOOKUP":      "true",
+		"VAULT_TLS_SERVER_NAME": "example.com",
+		"VAULT_TOKEN":           "of-first",
+	}
+}
+
+func TestEveryLibraryVariableIsClassified(t *testing.T) {
+	known := slices.Concat(
+		slices.Collect(maps.Keys(firstServerVariables("", "", tlsRecorder{}))),
+		// These describe the command, not a server.
+		[]string{"VAULT_CLIENT_TIMEOUT", "VAULT_DISABLE_REDIRECTS", "VAULT_MAX_RETRIES", "VAULT_RATE_LIMIT", "VAULT_WRAP_TTL"},
+		// No client reads these.
+		[]string{"VAULT_PLUGIN_AUTOMTLS_ENABLED", "VAULT_PLUGIN_METADATA_MODE", "VAULT_UNWRAP_TOKEN"},
+		[]string{"VAULT_ALLOW_PENDING_REMOVAL_DUPLICATE_HCL_ATTRIBUTES"},
+	)
+
+	dir, err := exec.Command("go", "list", "-f", "{{.Dir}}", "github.com/hashicorp/vault/api").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob(filepath.Join(strings.TrimSpace(string(dir)), "*.go"))
+	files = slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") })
+
+	var found []string
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`"(VAULT_[A-Z0-9_]+)"`).FindAllStringSubmatch(string(source), -1) {
+			found = append(found, match[1])
+		}
+	}
+
+	if !slices.Contains(found, api.EnvVaultToken) {
+		t.Fatalf("the library's variables were not found in %s", dir)
+	}
+	for _, name := range found {
+		if !slices.Contains(known, name) {
+			t.Errorf("the client library has the new variable %s: add it to firstServerVariables, or say why it is harmless", name)
+		}
+	}
+}
+
+func TestSecondServerGetsOnlyItsOwnSettings(t *testing.T) {
+	first, proxy, second := serveLookups(t), serveLookups(t), serveTLS(t)
+	variables := firstServerVariables(first.url, proxy.url, second)
+	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0"})
+	l.expect(0, "context add -address="+second.url+" untrusted")
+	l.expect(0, "context add -address="+second.url+" -ca-cert="+second.ca+" second")
+	l.expect(0, "login -context=second of-second")
+	l = l.with("VAULT_ADDR="+first.url, "VAULT_FROM_TOKEN=of-second")
+
+	for name, line := range map[string]string{
+		"context": "whoami -context=second",
+		"events":  "events subscribe -context=second kv*",
+		"export":  "operator export -context=second -unencrypted " + filepath.Join(t.TempDir(), "all.json"),
+		"run":     "run -context=second -env=A=secret/a#b true",
+		"import":  "operator import -once -from=" + second.url + " -from-ca-cert=" + second.ca,
+	} {
+		t.Run(name, func(t *testing.T) {
+			requests := func(shell laptop) string {
+				second.takeRequests()
+				shell.run(strings.Fields(line)...)
+				return regexp.MustCompile(`Sec-Websocket-Key:\S+`).ReplaceAllString(strings.Join(second.takeRequests(), "\n"), "")
+			}
+
+			want := requests(l)
+			if !strings.Contains(want, "of-second") {
+				t.Fatalf("the second server did not get its token: %s", want)
+			}
+			if got := requests(l.export(t, variables)); got != want {
+				t.Errorf("with the first server's variables, the second got\n%s\ninstead of\n%s", got, want)
+			}
+			if got := fmt.Sprint(first.takeRequests(), proxy.takeRequests()); strings.Contains(got, "of-second") {
+				t.Errorf("the first server or its proxy got %s", got)
+			}
+		})
+	}
+
+	shell := l.export(t, variables)
+	shell.expect(2, "whoami -context=untrusted", "failed to verify certificate")
+	shell.expect(2, "operator import -once -from="+second.url, "failed to verify certificate", "set VAULT_FROM_CACERT")
+	shell.expect(0, "context use second", "VAULT_CLIENT_CERT", "VAULT_HEADERS", "VAULT_HTTP_PROXY", "VAULT_PROXY_ADDR")
+	if trust.IsolatedConfig().SRVLookup {
+		t.Error("VAULT_SRV_LOOKUP applies to a second server")
+	}
+
+	shell.expect(0, "whoami -context=second -ns=own -mfa=own -client-cert="+second.ca+" -client-key="+second.key)
+	h := second.last().header
+	if got := fmt.Sprint(h["X-Vault-Namespace"], h["X-Vault-Mfa"], h["Tls"]); got != "[own] [own] [name= certificates=1]" {
+		t.Errorf("the flags sent %s", got)
+	}
+}
+
+func TestOldServerHasItsOwnVariables(t *testing.T) {
+	old, to, proxy := serveTLS(t), serveLookups(t), serveLookups(t)
+	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0", "VAULT_FROM_TOKEN": "of-old"})
+	l.expect(0, "context add -address="+to.url+" new")
+
+	for _, prefix := range []string{"VAULT_FROM_", "VAULT_"} {
+		t.Run(prefix, func(t *testing.T) {
+			shell := l.export(t, map[string]string{
+				prefix + "ADDR":            old.url,
+				prefix + "CACERT":          old.ca,
+				prefix + "CLIENT_CERT":     old.ca,
+				prefix + "CLIENT_KEY":      old.key,
+				prefix + "HEADERS":         `{"Cookie":"of-old"}`,
+				prefix + "TLS_SERVER_NAME": "example.com",
+			})
+			shell.run("operator", "import", "-once", "-context=new", "-from="+old.url)
+
+			got := fmt.Sprint(old.takeRequests())
+			if !strings.Contains(got, "Cookie:[of-old]") || !strings.Contains(got, "name=example.com certificates=1") {
+				t.Errorf("the old server got %s", got)
+			}
+			if got := fmt.Sprint(to.takeRequests()); strings.Contains(got, "of-old") {
+				t.Errorf("the new server got %s", got)
+			}
+		})
+	}
+
+	line := "operator import -once -from=" + serveLookups(t).url
+	l.with("VAULT_FROM_PROXY_ADDR=" + proxy.url).run(strings.Fields(line)...)
+	if got := fmt.Sprint(proxy.takeRequests()); !strings.Contains(got, "of-old") {
+		t.Errorf("the old server's proxy got %s", got)
+	}
+
+	l.with("VAULT_FROM_PROXY_ADDR=proxy:3128").expect(1, line, "VAULT_FROM_PROXY_ADDR")
+	l.with("VAULT_FROM_HEADERS=a=b").expect(1, line, "VAULT_FROM_HEADERS")
+	l.with(`VAULT_FROM_HEADERS={"x-vault-token":"a"}`).expect(1, line, "reserved")
+}
