@@ -75,6 +75,7 @@ func (c *call) dial(at *account) (*vault.Client, error) {
 	client.ClearNamespace()
 	client.SetHeaders(http.Header{vault.RequestHeaderName: {"true"}})
 	client.SetToken("")
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" })
 	if at.serverNamespace != "" {
 		client.SetNamespace(at.serverNamespace)
 	}

@@ -208,7 +208,7 @@ func TestTheEnvironmentHasNoPart(t *testing.T) {
 	defer vault.Close()
 	for name, value := range map[string]string{
 		"VAULT_TOKEN": "mine", "VAULT_NAMESPACE": "mine", "VAULT_HEADERS": `{"X-Mine": "mine"}`, "VAULT_SKIP_VERIFY": "true",
-		"VAULT_ADDR": "http://127.0.0.1:1", "VAULT_AGENT_ADDR": "http://127.0.0.1:1",
+		"VAULT_ADDR": "http://127.0.0.1:1", "VAULT_AGENT_ADDR": "http://127.0.0.1:1", "VAULT_WRAP_TTL": "mine",
 	} {
 		t.Setenv(name, value)
 	}

@@ -176,6 +176,7 @@ func (c *connections) client(server Server, namespace string, headers map[string
 	}
 	client.ClearToken()
 	client.ClearNamespace()
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" })
 	all := make(http.Header)
 	all.Set(vault.RequestHeaderName, "true")
 	for _, some := range []map[string]string{server.Headers, headers} {

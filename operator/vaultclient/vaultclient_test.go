@@ -423,6 +423,7 @@ func TestAddressesAndHeadersAreChecked(t *testing.T) {
 func TestTheOperatorsEnvironmentStaysItsOwn(t *testing.T) {
 	t.Setenv("VAULT_TOKEN", "operators-own")
 	t.Setenv("VAULT_NAMESPACE", "operators-own")
+	t.Setenv("VAULT_WRAP_TTL", "operators-own")
 	t.Setenv("VAULT_HEADERS", `{"X-Own":"operators-own"}`)
 	seen := make(chan http.Header, 1)
 	thief := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { seen <- r.Header }))
