@@ -63,10 +63,11 @@ func auditDisableCommand() *command {
 		help: "Disables the audit device at a path. Its existing logs are not deleted.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
+			c.warnOfOuterSpace(c.args[0])
 			if err := client.Sys().DisableAuditWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError("Error disabling audit device", err)
 			}
-			c.printf("Success! No audit device is enabled any more at: %s", path)
+			c.printf("Success! No audit device is enabled any more at: %s", c.outName(path))
 			return nil
 		}),
 	}
@@ -89,13 +90,13 @@ func auditListCommand() *command {
 					c.println("No audit devices are enabled.")
 					return silent(exitAPI)
 				}
-				return c.print(devices, func() string { return auditTable(devices, detailed) })
+				return c.print(devices, func() string { return auditTable(devices, detailed, c.outName) })
 			}).action()
 		},
 	}
 }
 
-func auditTable(devices map[string]*api.Audit, detailed bool) string {
+func auditTable(devices map[string]*api.Audit, detailed bool, format nameFormat) string {
 	rows := []string{row("Path", "Type", "Description")}
 	if detailed {
 		rows = []string{row("Path", "Type", "Description", "Replication", "Options")}
@@ -103,7 +104,7 @@ func auditTable(devices map[string]*api.Audit, detailed bool) string {
 	for _, path := range sortedKeys(devices) {
 		d := devices[path]
 		if !detailed {
-			rows = append(rows, row(path, d.Type, d.Description))
+			rows = append(rows, row(format(path), d.Type, d.Description))
 			continue
 		}
 		var options []string
@@ -114,7 +115,7 @@ func auditTable(devices map[string]*api.Audit, detailed bool) string {
 		if d.Local {
 			replicated = "local"
 		}
-		rows = append(rows, row(path, d.Type, d.Description, replicated, strings.Join(options, " ")))
+		rows = append(rows, row(format(path), d.Type, d.Description, replicated, strings.Join(options, " ")))
 	}
 	return table(rows)
 }

@@ -208,7 +208,7 @@ func (r *auditResults) print(c *call, path string) error {
 		c.complain(ansiYellow, fmt.Sprintf("WARNING! Lines skipped because they are damaged or over 1 MiB: %d.", r.Skipped))
 	}
 
-	if err := c.print(r, r.table); err != nil {
+	if err := c.print(r, func() string { return r.table(nameFormat(printable).on(c.OutIsTerminal)) }); err != nil {
 		return err
 	}
 	if len(r.Missing) > 0 {
@@ -254,7 +254,7 @@ func (a auditCaller) String() string {
 	return a.Name + " (role " + role + ")"
 }
 
-func (r *auditResults) table() string {
+func (r *auditResults) table(format nameFormat) string {
 	if len(r.Records) == 0 {
 		switch {
 		case len(r.Searched) == 0:
@@ -287,8 +287,8 @@ func (r *auditResults) table() string {
 			outcome = "request"
 		}
 
-		name := printable(cmp.Or(record.Auth.String(), record.Response.Auth.String()))
-		path := printable(record.Request.Namespace.Path + record.Request.Path)
+		name := format(cmp.Or(record.Auth.String(), record.Response.Auth.String()))
+		path := format(record.Request.Namespace.Path + record.Request.Path)
 		rows = append(rows, row(formatTime(record.Time), name, printable(record.Request.Operation), path, outcome))
 	}
 

@@ -47,7 +47,7 @@ Enables an auth method below auth/. The default path is the name of the method's
 				if err := client.Sys().EnableAuthWithOptionsWithContext(ctx, cleanPath(path), m.input(kind)); err != nil {
 					return apiError("Error enabling "+kind+" auth", suggestType(err, kind, authTypes))
 				}
-				c.printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), path)
+				c.printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), c.outName(path))
 				return nil
 			}).action()
 		},
@@ -65,10 +65,11 @@ func authDisableCommand() *command {
 		help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := authMountPath(c.args[0])
+			c.warnOfOuterSpace(c.args[0])
 			if err := client.Sys().DisableAuthWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling auth method at %s", path), err)
 			}
-			c.printf("Success! No auth method is enabled any more at: %s", path)
+			c.printf("Success! No auth method is enabled any more at: %s", c.outName(path))
 			return nil
 		}),
 	}
@@ -131,7 +132,7 @@ Changes the settings of the auth method at a path. Settings that you leave out d
 				if err := client.Sys().TuneMountAllowNilWithContext(ctx, "auth/"+cleanPath(path), input); err != nil {
 					return apiError("Error tuning auth method "+path, err)
 				}
-				c.printf("Success! Tuned the auth method at: %s", path)
+				c.printf("Success! Tuned the auth method at: %s", c.outName(path))
 				return nil
 			}).action()
 		},

@@ -299,7 +299,7 @@ const (
 func (sys IO) complain(colour, text string) {
 	text = sys.advice.rewrite(text)
 	if sys.ErrIsTerminal {
-		text = shortenDenials(text)
+		text = escapeInvisible(shortenDenials(text))
 	}
 
 	if !sys.ErrIsTerminal || sys.env("VAULT_CLI_NO_COLOR") != "" || sys.env("NO_COLOR") != "" {

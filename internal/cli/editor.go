@@ -118,7 +118,7 @@ func (e *editor) keepFile() string {
 func (e *editor) close() {
 	defer signal.Stop(e.ignored)
 	if err := e.removeFiles(); err != nil {
-		e.sys.complain(ansiYellow, "WARNING! Delete "+quote(e.dir)+", which may still contain the secret: "+err.Error())
+		e.sys.complain(ansiYellow, "WARNING! Delete "+shellWord(e.dir)+", which may still contain the secret: "+err.Error())
 	}
 }
 

@@ -18,7 +18,7 @@ func withNextCommand(c *call, err error, advice, command, path string) error {
 	words := []string{c.words[0], command}
 	for _, name := range serverFlags() {
 		if c.given(name) {
-			words = append(words, "-"+name+"="+quote(c.flags.Lookup(name).Value.String()))
+			words = append(words, "-"+name+"="+shellWord(c.flags.Lookup(name).Value.String()))
 		}
 	}
 	if strings.HasPrefix(path, "-") {
@@ -29,7 +29,7 @@ func withNextCommand(c *call, err error, advice, command, path string) error {
 	if strings.HasSuffix(err.Error(), gap) {
 		gap = ""
 	}
-	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), quote(path))
+	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), shellWord(path))
 }
 
 // adviseOnDenial adds the next step to the error of a request that was denied.

@@ -54,7 +54,8 @@ func (t kvTarget) requireV2(what string) error {
 	if t.v2 {
 		return nil
 	}
-	return usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %[2]s\"", what, cleanPath(t.mount))
+	return usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %s\"",
+		what, cleanPath(t.mount), shellWord(cleanPath(t.mount)))
 }
 
 // resolveKV asks the server which engine the argument lies in, and splits it there.
@@ -114,26 +115,28 @@ type kvSection struct {
 }
 
 // kvText lays out the path and sections of a secret, each under a centred heading.
-func kvText(pathTitle, path string, sections ...kvSection) string {
+func (s *screen) kvText(pathTitle, path string, sections ...kvSection) string {
 	var parts []string
 	if path != "" {
+		path = s.outName(path)
 		parts = append(parts, heading(pathTitle, len(path))+"\n"+path)
 	}
-	for _, s := range sections {
+
+	for _, section := range sections {
 		width := len("Key")
-		for key := range s.data {
-			width = max(width, len([]rune(key)))
+		for key := range section.data {
+			width = max(width, len([]rune(s.outName(key))))
 		}
-		parts = append(parts, heading(s.title, width+len("    Value"))+"\n"+rawTable(s.data))
+		parts = append(parts, heading(section.title, width+len("    Value"))+"\n"+s.rawTable(section.data))
 	}
 	return strings.Join(parts, "\n\n")
 }
 
 // rawTable is mapTable without readable durations: what a person stored is shown as it is.
-func rawTable(data map[string]any) string {
+func (s *screen) rawTable(data map[string]any) string {
 	rows := make([]string, 0, len(data))
 	for _, key := range sortedKeys(data) {
-		rows = append(rows, row(key, data[key]))
+		rows = append(rows, row(s.outName(key), data[key]))
 	}
 	return keyValue(rows...)
 }
@@ -157,6 +160,7 @@ type kvRequest func(ctx context.Context, c *call, client *api.Client, target kvT
 // on resolves the first argument and hands it to the body.
 func (r kvRequest) on(mount *string) action {
 	return request(func(ctx context.Context, c *call, client *api.Client) error {
+		c.warnOfOuterSpace(c.args[0])
 		target, err := resolveKV(ctx, c, client, *mount, c.args[0])
 		if err != nil {
 			return err
@@ -177,9 +181,9 @@ func kvEnableVersioningCommand() *command {
 			path := mountPath(c.args[0])
 			change := api.TuneMountConfigInput{Options: &map[string]string{"version": "2"}}
 			if err := client.Sys().TuneMountAllowNilWithContext(ctx, cleanPath(path), change); err != nil {
-				return apiError("Error tuning secrets engine "+path, err)
+				return apiError("Error tuning secrets engine "+c.errName(path), err)
 			}
-			c.printf("Success! Tuned the secrets engine at: %s", path)
+			c.printf("Success! Tuned the secrets engine at: %s", c.outName(path))
 			return nil
 		}),
 	}
@@ -218,7 +222,7 @@ Lists the keys below a path. A key that ends in a slash is a folder. Values are 
 				path := target.path("metadata")
 				secret, err := p.list(ctx, c, client, path)
 				if err != nil {
-					return apiError("Error listing "+path, err)
+					return apiError("Error listing "+c.errName(path), err)
 				}
 				return c.printKeys(secret, path)
 			}).action()
@@ -263,10 +267,10 @@ nothing to stdout. Check the exit code before you use the output:
 				}
 				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(query, c, path))
 				if err != nil {
-					return apiError("Error reading "+path, err)
+					return apiError("Error reading "+c.errName(path), err)
 				}
 				if secret == nil {
-					return adviseOnFolder(ctx, c, client, target, answerf("No value found at %s", path))
+					return adviseOnFolder(ctx, c, client, target, answerf("No value found at %s", c.errName(path)))
 				}
 				return printKVSecret(c, secret, target)
 			}).on(&mount)
@@ -289,7 +293,7 @@ func printKVSecret(c *call, secret *api.Secret, target kvTarget) error {
 	}
 	if c.options.field != "" {
 		if target.v2 && data == nil {
-			return answerf("No data found at %s", path)
+			return answerf("No data found at %s", c.errName(path))
 		}
 		return c.printField(&api.Secret{Data: data}, c.options.field)
 	}
@@ -302,7 +306,7 @@ func printKVSecret(c *call, secret *api.Secret, target kvTarget) error {
 		if data != nil { // a deleted version has metadata only
 			sections = append(sections, kvSection{"Data", data})
 		}
-		return kvText("Secret Path", path, sections...)
+		return c.kvText("Secret Path", path, sections...)
 	})
 }
 

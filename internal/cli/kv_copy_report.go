@@ -33,8 +33,8 @@ func (k *kvCopy) pendingResult(name string) copyResult {
 	return copyResult{Source: k.source.child(name).name(), Target: k.target.child(name).name(), Outcome: copyPending, DryRun: k.dryRun}
 }
 
-func (r copyResult) String() string {
-	line := fmt.Sprintf("%-8s  %s -> %s", r.Outcome, visibleName(r.Source), visibleName(r.Target))
+func (r copyResult) line(format nameFormat) string {
+	line := fmt.Sprintf("%-8s  %s -> %s", r.Outcome, format(r.Source), format(r.Target))
 	if r.Overwritten {
 		line += " (overwritten)"
 	}
@@ -61,7 +61,7 @@ func (r *copyReport) add(result copyResult) {
 		return
 	}
 	if result.Outcome != copyUnchanged && result.Outcome != copyPending {
-		c.println(result.String())
+		c.println(result.line(c.reportName))
 	}
 	for _, warning := range result.Warnings {
 		c.complain(ansiYellow, "WARNING! "+warning)

@@ -41,7 +41,7 @@ Deletes a secret. In KV version 2, the command deletes the current version, or t
 					secret, err = client.Logical().DeleteWithContext(ctx, path)
 				}
 				if err != nil {
-					return apiError("Error deleting "+path, err)
+					return apiError("Error deleting "+c.errName(path), err)
 				}
 				return printDeleted(c, secret, path)
 			}).on(&mount)
@@ -87,7 +87,7 @@ func versionsCommand(name, synopsis, what, usage, help string) *command {
 				path := target.path(name)
 				secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"versions": numbers})
 				if err != nil {
-					return apiError("Error writing data to "+path, err)
+					return apiError("Error writing data to "+c.errName(path), err)
 				}
 				return printWritten(c, secret, path)
 			}).on(&mount)

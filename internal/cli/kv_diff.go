@@ -112,7 +112,7 @@ func (d *kvDiff) run(ctx context.Context, c *call, client *api.Client) error {
 		return apiError("Error", failures[0])
 	}
 
-	if err := c.print(differences, func() string { return differencesText(differences) }); err != nil {
+	if err := c.print(differences, func() string { return differencesText(differences, c.reportName) }); err != nil {
 		return err
 	}
 	if err := reportPathErrors(c, failures); err != nil {
@@ -189,12 +189,12 @@ func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 	return differences
 }
 
-func differencesText(differences []*secretDifference) string {
+func differencesText(differences []*secretDifference, format nameFormat) string {
 	signs := map[kvChange]string{kvAdded: "+", kvRemoved: "-", kvChanged: "~"}
 
 	var lines reportLines
 	for _, secret := range differences {
-		source, target := visibleName(secret.Source), visibleName(secret.Target)
+		source, target := format(secret.Source), format(secret.Target)
 		switch secret.Change {
 		case kvAdded:
 			lines.add("Only in the target: %s", target)
@@ -205,7 +205,7 @@ func differencesText(differences []*secretDifference) string {
 		}
 
 		for _, key := range secret.Keys {
-			lines.add("  %s %s%s", signs[key.Change], visibleName(key.Key), key.valuesText())
+			lines.add("  %s %s%s", signs[key.Change], format(key.Key), key.valuesText())
 		}
 	}
 	return lines.String()

@@ -111,7 +111,7 @@ func (e *kvEdit) run(ctx context.Context) (err error) {
 
 	code := report(c.IO, adviseOnDenial(c, err))
 	c.complain(ansiYellow, "Your edits are in this temporary file. Run the command again, copy them over, and delete its directory:\n    "+
-		quote(e.editor.keepFile()))
+		shellWord(e.editor.keepFile()))
 	return silent(code)
 }
 
@@ -159,7 +159,7 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 
 		written, err := e.storeWithRetries(ctx, data)
 		if err == nil {
-			return true, printKVWritten(e.call, written, printable(e.target.apiPath("data")))
+			return true, printKVWritten(e.call, written, e.target.apiPath("data"))
 		}
 		if !needsEditing(err) {
 			return false, err

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// kvLocation is a secret or folder in a KV engine. Unlike kvTarget, it never trims a name: "a" and "a " are two secrets.
+// kvLocation is a secret or folder in a KV engine.
 type kvLocation struct {
 	mount    string // ends with a slash
 	accessor string // identifies the mount, however its namespace is spelled

@@ -36,23 +36,23 @@ func kvMetadataGetCommand() *command {
 				path := target.path("metadata")
 				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(nil, c, path))
 				if err != nil {
-					return apiError("Error reading "+path, err)
+					return apiError("Error reading "+c.errName(path), err)
 				}
 				if secret == nil {
-					return answerf("No value found at %s", path)
+					return answerf("No value found at %s", c.errName(path))
 				}
 				if c.options.field != "" || secret.WrapInfo != nil {
 					return c.printSecret(secret)
 				}
 				c.warnings(secret.Warnings)
-				return c.print(secret, func() string { return metadataText(path, secret) })
+				return c.print(secret, func() string { return c.metadataText(path, secret) })
 			}).on(&mount)
 		},
 	}
 }
 
 // metadataText lays out the metadata of a secret and, in their order, of its versions.
-func metadataText(path string, secret *api.Secret) string {
+func (s *screen) metadataText(path string, secret *api.Secret) string {
 	all, _ := secret.Data["versions"].(map[string]any)
 	general := make(map[string]any, len(secret.Data))
 	for key, value := range secret.Data {
@@ -78,7 +78,7 @@ func metadataText(path string, secret *api.Secret) string {
 			sections = append(sections, kvSection{"Version " + number, version})
 		}
 	}
-	return kvText("Metadata Path", path, sections...)
+	return s.kvText("Metadata Path", path, sections...)
 }
 
 // metadataFlags are the settings of a secret.
@@ -177,7 +177,7 @@ func metadataSetup(patch bool) func(*flag.FlagSet) action {
 			}
 			secret, err := write(ctx, path, m.body(c))
 			if err != nil {
-				return apiError("Error writing data to "+path, err)
+				return apiError("Error writing data to "+c.errName(path), err)
 			}
 			return printWritten(c, secret, path)
 		}).on(&mount)
@@ -199,7 +199,7 @@ func kvMetadataDeleteCommand() *command {
 				path := target.path("metadata")
 				secret, err := client.Logical().DeleteWithContext(ctx, path)
 				if err != nil {
-					return apiError("Error deleting "+path, err)
+					return apiError("Error deleting "+c.errName(path), err)
 				}
 				return printDeleted(c, secret, path)
 			}).on(&mount)

@@ -52,13 +52,13 @@ Without PATH, the command checks all KV mounts.
 				}
 
 				c.warnings(secret.Warnings)
-				return c.print(secret, func() string { return staleTable(secret.Data) })
+				return c.print(secret, func() string { return staleTable(secret.Data, c.outName) })
 			}).action()
 		},
 	}
 }
 
-func staleTable(data map[string]any) string {
+func staleTable(data map[string]any, format nameFormat) string {
 	entries, _ := data["secrets"].([]any)
 	if len(entries) == 0 {
 		return fmt.Sprintf("No stale secrets (%v checked).", data["checked"])
@@ -67,7 +67,7 @@ func staleTable(data map[string]any) string {
 	rows := []string{row("Path", "Reason", "Date", "Details")}
 	for _, entry := range entries {
 		e, _ := entry.(map[string]any)
-		rows = append(rows, row(e["path"], e["reason"], e["date"], e["message"]))
+		rows = append(rows, row(format(fmt.Sprint(e["path"])), e["reason"], e["date"], e["message"]))
 	}
 
 	if data["truncated"] == true {

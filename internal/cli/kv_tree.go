@@ -100,13 +100,16 @@ func listKVTree(ctx context.Context, c *call, client *api.Client, mount, arg str
 		return err
 	}
 	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
-		return c.printKeys(nil, visibleName(path))
+		if !c.ErrIsTerminal { // printKeys quotes it for a terminal
+			path = visibleName(path)
+		}
+		return c.printKeys(nil, path)
 	}
 
 	err = c.print(append([]string{}, tree.names...), func() string {
 		rows := []string{"Keys", "----"}
 		for _, name := range tree.names {
-			rows = append(rows, visibleName(name))
+			rows = append(rows, c.reportName(name))
 		}
 		return strings.Join(rows, "\n")
 	})

@@ -53,7 +53,7 @@ Ctrl-D. They keep all their newlines. To type several lines, pass -non-interacti
 				}
 				secret, err := client.Logical().WriteWithContext(ctx, path, data)
 				if err != nil {
-					return apiError("Error writing data to "+path, err)
+					return apiError("Error writing data to "+c.errName(path), err)
 				}
 				return printKVWritten(c, secret, path)
 			}).on(&mount)
@@ -90,7 +90,7 @@ func printKVWritten(c *call, secret *api.Secret, path string) error {
 	}
 	c.warnings(secret.Warnings)
 	return c.print(secret, func() string {
-		return kvText("Secret Path", path, kvSection{"Metadata", secret.Data})
+		return c.kvText("Secret Path", path, kvSection{"Metadata", secret.Data})
 	})
 }
 
@@ -140,10 +140,10 @@ func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target k
 	path := target.path("data")
 	secret, err := p.send(ctx, c, client, path, data)
 	if err != nil {
-		return apiError("Error writing data to "+path, err)
+		return apiError("Error writing data to "+c.errName(path), err)
 	}
 	if secret == nil {
-		return answerf("No value found at %s", path)
+		return answerf("No value found at %s", c.errName(path))
 	}
 	return printKVWritten(c, secret, path)
 }
@@ -244,24 +244,24 @@ func rollbackKV(ctx context.Context, c *call, client *api.Client, path string, v
 	alsoNeeds(c, path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return apiError("Error reading "+c.errName(path), err)
 	}
 	if current == 0 {
-		return answerf("No value found at %s", path)
+		return answerf("No value found at %s", c.errName(path))
 	}
 	old, found, err := readVersion(ctx, client, path, version)
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return apiError("Error reading "+c.errName(path), err)
 	}
 	switch {
 	case found == 0:
-		return answerf("No value found at %s for version %d", path, version)
+		return answerf("No value found at %s for version %d", c.errName(path), version)
 	case old == nil:
 		return answerf("Version %d of %s is deleted or destroyed: there is nothing to roll back to", version, path)
 	}
 	secret, err := client.Logical().WriteWithContext(ctx, path, versioned(old, current))
 	if err != nil {
-		return apiError("Error writing data to "+path, err)
+		return apiError("Error writing data to "+c.errName(path), err)
 	}
 	if secret == nil {
 		return answerf("The server returned no details of the new version at %s", path)

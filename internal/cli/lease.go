@@ -75,6 +75,10 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 			f.BoolVar(&opts.Sync, "sync", false, "Wait until the leases are revoked. Without it, a failed revocation is not reported.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				opts.LeaseID = strings.TrimSpace(c.args[0])
+				if opts.Prefix { // "db /" and "db/" are two mounts
+					opts.LeaseID = strings.Trim(c.args[0], lineSpace)
+					c.warnOfOuterSpace(c.args[0])
+				}
 				if opts.Force && !opts.Prefix {
 					return usagef("-force works only on a prefix: add -prefix")
 				}
@@ -108,7 +112,7 @@ func unknownProgress(err error, opts api.RevokeOptions) error {
 		return err
 	}
 	if !opts.Prefix {
-		return fmt.Errorf("%w\n\nThe lease may already be revoked. To check, run: vault lease lookup %s", err, opts.LeaseID)
+		return fmt.Errorf("%w\n\nThe lease may already be revoked. To check, run: vault lease lookup %s", err, shellWord(opts.LeaseID))
 	}
 	done := "Some leases may already be revoked, and the server may still be revoking the rest."
 	if opts.Force {

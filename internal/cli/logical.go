@@ -44,10 +44,10 @@ func runRead(ctx context.Context, c *call, snapshot snapshotID) error {
 	}
 	secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return apiError("Error reading "+c.errName(path), err)
 	}
 	if secret == nil {
-		return answerf("No value found at %s", path)
+		return answerf("No value found at %s", c.errName(path))
 	}
 	return c.printSecret(secret)
 }
@@ -59,10 +59,10 @@ func readRaw(ctx context.Context, c *call, client *api.Client, path string, quer
 		defer resp.Body.Close()
 	}
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return apiError("Error reading "+c.errName(path), err)
 	}
 	if _, err := io.Copy(c.Stdout, resp.Body); err != nil {
-		return apiError("Error reading "+path, err)
+		return apiError("Error reading "+c.errName(path), err)
 	}
 	return nil
 }
@@ -126,10 +126,12 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 	if err != nil {
 		return err
 	}
+
+	c.warnOfOuterSpace(c.args[0])
 	secret, err := send(client.Logical(), ctx, path, data)
 	if err != nil {
 		printRefusal(c, secret)
-		return apiError("Error writing data to "+path, err)
+		return apiError("Error writing data to "+c.errName(path), err)
 	}
 	if secret, err = c.completeMFA(ctx, client, secret); err != nil {
 		return err
@@ -150,11 +152,11 @@ func printWritten(c *call, secret *api.Secret, path string) error {
 		if c.options.field != "" {
 			return usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.options.field)
 		}
-		c.success("Data written to: %s", path)
+		c.success("Data written to: %s", c.outName(path))
 		return nil
 	}
 	if secret.Auth == nil && secret.WrapInfo == nil && len(secret.Data) == 0 && c.isTable() && c.options.field == "" {
-		c.success("Data written to: %s", path)
+		c.success("Data written to: %s", c.outName(path))
 		c.warnings(secret.Warnings)
 		return nil
 	}
@@ -203,10 +205,11 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 				if forcesNamespaceDeletion(path, query) {
 					alsoNeeds(c, path, "sudo")
 				}
+				c.warnOfOuterSpace(c.args[0])
 				secret, err := client.Logical().DeleteWithDataWithContext(ctx, path, query)
 				if err != nil {
 					printRefusal(c, secret)
-					return apiError("Error deleting "+path, err)
+					return apiError("Error deleting "+c.errName(path), err)
 				}
 				return printDeleted(c, secret, path)
 			}
@@ -219,7 +222,7 @@ func printDeleted(c *call, secret *api.Secret, path string) error {
 	if secret != nil && (len(secret.Data) > 0 || secret.WrapInfo != nil || !c.isTable()) {
 		return c.printSecret(secret)
 	}
-	c.success("Data deleted (if it existed) at: %s", path)
+	c.success("Data deleted (if it existed) at: %s", c.outName(path))
 	if secret != nil {
 		c.warnings(secret.Warnings)
 	}
@@ -245,7 +248,7 @@ Lists the keys below a path. A key that ends in a slash is a folder.
 				path := cleanPath(c.args[0])
 				secret, err := p.list(ctx, c, client, path)
 				if err != nil {
-					return apiError("Error listing "+path, err)
+					return apiError("Error listing "+c.errName(path), err)
 				}
 				if *detailed {
 					return c.printKeyInfo(secret, path)
@@ -280,7 +283,7 @@ needs the scan capability.
 				}
 				secret, err := p.read(ctx, c, client, path, "scan")
 				if err != nil {
-					return apiError("Error scanning "+path, err)
+					return apiError("Error scanning "+c.errName(path), err)
 				}
 				return c.printKeys(secret, path)
 			}).action()

@@ -160,7 +160,7 @@ func printMounts(c *call, mounts map[string]*api.MountOutput, heads string, cell
 	return c.print(mounts, func() string {
 		rows := []string{heads}
 		for _, path := range sortedKeys(mounts) {
-			rows = append(rows, cells(path, mounts[path]))
+			rows = append(rows, cells(c.outName(path), mounts[path]))
 		}
 		return table(rows)
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -21,7 +22,10 @@ namespace. Set the current namespace with -namespace or VAULT_NAMESPACE.`,
 	}
 }
 
-func childPath(c *call) string { return "sys/namespaces/" + cleanPath(c.args[0]) }
+func childPath(c *call) string { return "sys/namespaces/" + namespaceArgument(c) }
+
+// namespaceArgument trims spaces, which the name of a namespace cannot contain.
+func namespaceArgument(c *call) string { return cleanPath(strings.TrimSpace(c.args[0])) }
 
 func namespaceCreateCommand() *command {
 	return &command{
@@ -109,7 +113,7 @@ data is deleted in the background. You must delete its child namespaces first.`,
 					return nil // The namespace does not exist, or its deletion waits for leases.
 				}
 			}
-			c.printf("Success! Namespace deleted at: %s", mountPath(c.args[0]))
+			c.printf("Success! Namespace deleted at: %s", mountPath(namespaceArgument(c)))
 			return nil
 		}),
 	}
@@ -148,8 +152,8 @@ func namespaceListCommand() *command {
 // lockPath is where the namespace of the arguments, or the current one, is locked or unlocked.
 func lockPath(c *call, do string) string {
 	path := "sys/namespaces/api-lock/" + do
-	if len(c.args) > 0 && cleanPath(c.args[0]) != "" {
-		path += "/" + cleanPath(c.args[0])
+	if len(c.args) > 0 && namespaceArgument(c) != "" {
+		path += "/" + namespaceArgument(c)
 	}
 	return path
 }

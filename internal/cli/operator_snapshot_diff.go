@@ -104,7 +104,7 @@ func diffSnapshots(ctx context.Context, c *call, keys *snapshotKeys) error {
 		return comparedSnapshot{name, r.Created, r.ClusterID, r.DamagedRecords}
 	}
 	result := snapshotDiff{describe(names[0], diff.A), describe(names[1], diff.B), diff}
-	if err := c.print(result, result.table); err != nil {
+	if err := c.print(result, func() string { return result.table(nameFormat(printable).on(c.OutIsTerminal)) }); err != nil {
 		return err
 	}
 
@@ -148,7 +148,7 @@ func unsealPair(ctx context.Context, c *call, a, b *verify.Snapshot, keys *snaps
 	})
 }
 
-func (d snapshotDiff) table() string {
+func (d snapshotDiff) table(format nameFormat) string {
 	parts := []string{table([]string{
 		row("Side", "Created", "Snapshot"),
 		row("A", formatTime(d.A.Created), printable(d.A.Snapshot)),
@@ -165,13 +165,13 @@ func (d snapshotDiff) table() string {
 	}
 	secrets := []string{row("Namespace", "Mount", "Secret", "Difference", "A", "B")}
 	for _, s := range d.Secrets {
-		secrets = append(secrets, row(printable(cmp.Or(s.Namespace, "root")), printable(s.Mount), printable(s.Path),
+		secrets = append(secrets, row(format(cmp.Or(s.Namespace, "root")), format(s.Mount), format(s.Path),
 			differences[s.Difference], describeSecretState(s.A), describeSecretState(s.B)))
 	}
 
 	other := []string{row("Namespace", "Other Records", "Only in A", "Only in B", "Different")}
 	for _, o := range d.Other {
-		subject := strings.TrimSpace(printable(o.Kind) + " " + printable(o.Name))
+		subject := strings.TrimSpace(printable(o.Kind) + " " + format(o.Name))
 		other = append(other, row(printable(cmp.Or(o.Namespace, "root")), subject, o.OnlyInA, o.OnlyInB, o.Different))
 	}
 

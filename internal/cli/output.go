@@ -120,10 +120,10 @@ func keyValue(rows ...string) string {
 }
 
 // mapRows are the rows of a map, its keys in order, durations readable.
-func mapRows(data map[string]any) []string {
+func (s *screen) mapRows(data map[string]any) []string {
 	rows := make([]string, 0, len(data))
 	for _, key := range sortedKeys(data) {
-		rows = append(rows, row(key, humanField(key, data[key])))
+		rows = append(rows, row(s.outName(key), humanField(key, data[key])))
 	}
 	return rows
 }

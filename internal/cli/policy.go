@@ -61,7 +61,7 @@ Creates a policy, or replaces the policy with that name. PATH is a file, or "-" 
 				if err != nil {
 					return apiError("Error uploading policy", err)
 				}
-				c.printf("Success! Uploaded policy: %s", name)
+				c.printf("Success! Uploaded policy: %s", c.outName(name))
 				if answer != nil {
 					c.warnings(answer.Warnings)
 				}
@@ -121,7 +121,13 @@ func policyListCommand() *command {
 			if err != nil {
 				return apiError("Error listing policies", err)
 			}
-			return c.print(names, func() string { return strings.Join(names, "\n") })
+			return c.print(names, func() string {
+				var lines []string
+				for _, name := range names {
+					lines = append(lines, c.outName(name))
+				}
+				return strings.Join(lines, "\n")
+			})
 		}),
 	}
 }
@@ -136,7 +142,7 @@ func policyDeleteCommand() *command {
 			if err := client.Sys().DeletePolicyWithContext(ctx, name); err != nil {
 				return apiError(fmt.Sprintf("Error deleting %s", name), err)
 			}
-			c.printf("Success! Deleted policy: %s", name)
+			c.printf("Success! Deleted policy: %s", c.outName(name))
 			return nil
 		}),
 	}

@@ -94,7 +94,12 @@ func printAccessReport[T any](
 		return nil, answerf("Error decoding the response of %s: %w", path, err)
 	}
 
-	err = c.print(secret, func() string { return text(report) })
+	err = c.print(secret, func() string {
+		if c.OutIsTerminal {
+			return escapeInvisible(text(report))
+		}
+		return text(report)
+	})
 	c.warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err
 }

@@ -32,7 +32,7 @@ func valuePrompt(c *call) func(key string) ([]byte, error) {
 	}
 
 	return func(key string) ([]byte, error) {
-		name := printable(key)
+		name := nameFormat(printable).on(c.ErrIsTerminal)(key)
 		value, err := promptForValue(c.IO, name)
 		if err != nil {
 			return nil, fmt.Errorf("%s=-: %w", name, err)

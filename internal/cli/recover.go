@@ -136,7 +136,7 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 	path := target.path("data")
 	secret, err := o.sendRecovery(ctx, client, source, target)
 	if err != nil {
-		return apiError("Error recovering "+path, o.adviseRecursive(ctx, c, client, source, err))
+		return apiError("Error recovering "+c.errName(path), o.adviseRecursive(ctx, c, client, source, err))
 	}
 	if !c.isTable() || secret.WrapInfo != nil {
 		return c.printSecret(secret)
@@ -144,13 +144,13 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 
 	switch {
 	case secret.Data["outcome"] == "unchanged":
-		c.success("Nothing to do: %s already has the snapshot's value", path)
+		c.success("Nothing to do: %s already has the snapshot's value", c.outName(path))
 	case o.dryRun:
-		c.printf("Dry run: %s would be %s", path, secret.Data["outcome"])
+		c.printf("Dry run: %s would be %s", c.outName(path), secret.Data["outcome"])
 	case secret.Data["version"] != nil:
-		c.success("Data recovered to: %s (version %v)", path, secret.Data["version"])
+		c.success("Data recovered to: %s (version %v)", c.outName(path), secret.Data["version"])
 	default:
-		c.success("Data recovered to: %s", path)
+		c.success("Data recovered to: %s", c.outName(path))
 	}
 	c.warnings(recoverWarnings(secret))
 	return nil

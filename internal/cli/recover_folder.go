@@ -24,8 +24,8 @@ type recoveredPath struct {
 	Snapshot string   `json:"snapshot,omitempty"` // its URL, if a search chose it
 }
 
-func (p *recoveredPath) String() string {
-	return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s%s", p.Outcome, p.Path, p.Error, strings.Join(p.Warnings, " ")))
+func (p *recoveredPath) text(format nameFormat) string {
+	return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s%s", p.Outcome, format(p.Path), p.Error, strings.Join(p.Warnings, " ")))
 }
 
 // folderReport has the result of recover -recursive for each path.
@@ -42,7 +42,7 @@ func (r folderReport) isSettled(path string) bool {
 func (r folderReport) add(c *call, line recoveredPath) {
 	r[line.Path] = line
 	if c.isTable() && r.isSettled(line.Path) && line.Outcome != "unchanged" {
-		c.println(line.String())
+		c.println(line.text(c.outName))
 	}
 }
 
@@ -116,7 +116,7 @@ func (s snapshotSearch) finishReport(stopped error) error {
 		lines = append(lines, line)
 		counts[line.Outcome]++
 		if s.call.isTable() && !s.report.isSettled(path) { // add prints only settled paths
-			s.call.println(line.String())
+			s.call.println(line.text(s.call.outName))
 		}
 	}
 
@@ -180,7 +180,7 @@ func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Cli
 	listing := &page{snapshot: snapshotID(o.snapshotID)}
 	secret, err := listing.list(ctx, c, client, path)
 	if err != nil {
-		return nil, apiError("Error listing "+path, err)
+		return nil, apiError("Error listing "+c.errName(path), err)
 	}
 	if secret == nil {
 		return nil, nil

@@ -17,15 +17,16 @@ func (s *screen) printSecret(secret *api.Secret) error {
 		return s.printField(secret, s.options.field)
 	}
 	s.warnings(secret.Warnings)
-	return s.print(secret, func() string { return secretTable(secret) })
+	return s.print(secret, func() string { return s.secretTable(secret) })
 }
 
-func secretTable(secret *api.Secret) string {
+func (s *screen) secretTable(secret *api.Secret) string {
 	var rows []string
 	for _, f := range secretFields(secret) {
 		rows = append(rows, row(f.name, f.text))
 	}
-	if rows = append(rows, mapRows(secret.Data)...); len(rows) == 0 {
+	rows = append(rows, s.mapRows(secret.Data)...)
+	if len(rows) == 0 {
 		return "" // an answer of warnings alone
 	}
 	return keyValue(rows...)
@@ -167,12 +168,12 @@ func (s *screen) printKeys(secret *api.Secret, path string) error {
 			}
 			return silent(exitAPI)
 		}
-		return answerf("No value found at %s", path)
+		return answerf("No value found at %s", s.errName(path))
 	}
 	return s.print(keys, func() string {
 		rows := []string{row("Keys")}
 		for _, key := range keys {
-			rows = append(rows, row(key))
+			rows = append(rows, row(s.outName(fmt.Sprint(key))))
 		}
 		return table(rows)
 	})
@@ -195,11 +196,14 @@ func (s *screen) printKeyInfo(secret *api.Secret, path string) error {
 		rows := []string{strings.Join(append([]string{"Keys"}, names...), cellDelimiter)}
 		for _, key := range texts(secret.Data["keys"]) {
 			fields, _ := info[key].(map[string]any)
-			cells := []any{key}
+			cells := []any{s.outName(key)}
 			for _, name := range names {
 				value, found := fields[name]
 				if !found {
 					value = ""
+				}
+				if text, isText := value.(string); isText { // such as the name of an entity
+					value = s.outName(text)
 				}
 				cells = append(cells, value)
 			}
@@ -209,10 +213,13 @@ func (s *screen) printKeyInfo(secret *api.Secret, path string) error {
 	})
 }
 
-// cleanPath is a path as the API wants it: no slash at either end, no spaces around.
-// A path is sent without empty, "." and ".." segments, so messages name it without them.
+// lineSpace is what a script may leave around a path. The server refuses these characters, so no name has them.
+const lineSpace = "\t\r\n"
+
+// cleanPath is a path as the API wants it: without a slash at either end, and without empty, "." and ".." segments.
+// It keeps spaces, because "db" and "db " are two names.
 func cleanPath(name string) string {
-	name = strings.Trim(strings.TrimSpace(name), "/")
+	name = strings.Trim(strings.Trim(name, lineSpace), "/")
 	if name == "" {
 		return ""
 	}

@@ -46,7 +46,7 @@ Enables a secrets engine. The default path is the name of the engine's type; -pa
 				if err := client.Sys().MountWithContext(ctx, cleanPath(path), input); err != nil {
 					return apiError("Error enabling", suggestType(err, kind, engineTypes))
 				}
-				c.printf("Success! Enabled the %s at: %s", m.label(c.args[0], "secrets engine"), path)
+				c.printf("Success! Enabled the %s at: %s", m.label(c.args[0], "secrets engine"), c.outName(path))
 				return nil
 			}).action()
 		},
@@ -60,10 +60,11 @@ func secretsDisableCommand() *command {
 		help: "Disables the secrets engine at a path, revokes its leases and deletes all its data.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
+			c.warnOfOuterSpace(c.args[0])
 			if err := printingWarnings(c, client).Sys().UnmountWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling secrets engine at %s", path), err)
 			}
-			c.printf("Success! No secrets engine is enabled any more at: %s", path)
+			c.printf("Success! No secrets engine is enabled any more at: %s", c.outName(path))
 			return nil
 		}),
 	}
@@ -120,7 +121,7 @@ Changes the settings of the secrets engine at a path. Settings that you leave ou
 				if err := client.Sys().TuneMountAllowNilWithContext(ctx, cleanPath(path), m.changes(c)); err != nil {
 					return apiError("Error tuning secrets engine "+path, err)
 				}
-				c.printf("Success! Tuned the secrets engine at: %s", path)
+				c.printf("Success! Tuned the secrets engine at: %s", c.outName(path))
 				return nil
 			}).action()
 		},
@@ -150,11 +151,11 @@ func moveMount(ctx context.Context, c *call, client *api.Client, what, from, to 
 	if err != nil {
 		return apiError(fmt.Sprintf("Error moving %s %s to %s", what, from, to), err)
 	}
-	c.printf("Moving %s %s to %s (migration ID %s)", what, from, to, started.MigrationID)
+	c.printf("Moving %s %s to %s (migration ID %s)", what, c.outName(from), c.outName(to), started.MigrationID)
 	if err := awaitMove(ctx, client, started.MigrationID); err != nil {
 		return apiError(fmt.Sprintf("Error moving %s %s to %s (migration ID %s)", what, from, to, started.MigrationID), err)
 	}
-	c.printf("Success! Moved %s %s to %s. Update the policies that name the old path.", what, from, to)
+	c.printf("Success! Moved %s %s to %s. Update the policies that name the old path.", what, c.outName(from), c.outName(to))
 	return nil
 }
 
