@@ -173,6 +173,21 @@ export async function moved() {
   const kept = await ask('move/lost', 'Move')
   await kept.getByText('Version 2 of move/renamed prod is deleted and would be lost').waitFor()
   await kept.getByRole('button', { name: 'Cancel' }).click()
+
+  await api('POST', 'secret/data/move/timed', { data: { word: 'permanent' } })
+  await api('POST', 'secret/metadata/move/timed', { delete_version_after: '1h' })
+  await api('POST', 'secret/data/move/timed', { data: { word: 'expiring' } })
+  await page.goto(`${nodes[0]}/ui/secrets/secret%2F/show/move/timed`)
+  await ask('move/still-timed', 'Move')
+  await page.getByRole('heading', { name: 'still-timed', level: 1 }).waitFor()
+  const { versions } = (await api('GET', 'secret/metadata/move/still-timed')).data
+  equal([versions[1].deletion_time !== '', versions[2].deletion_time !== ''], [false, true], 'which versions expire')
+
+  await api('POST', 'secret/metadata/move/still-timed', { delete_version_after: '0s' })
+  const refused = await ask('move/permanent', 'Move')
+  await refused.getByText('Version 2 of move/still-timed expires, but its copy does not').waitFor()
+  await api('GET', 'secret/data/move/still-timed')
+  await refused.getByRole('button', { name: 'Cancel' }).click()
 }
 
 /** A folder is renamed with all that is in it; what would be lost or overwritten stops it before anything is written. */

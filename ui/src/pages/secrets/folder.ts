@@ -1,7 +1,7 @@
 import { list } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
 import { at, type Kv, readSecret, removeAll } from './kv'
-import { checkMovable, copySecret, exists, isCopy } from './transfer'
+import { checkMovable, checkSameExpiry, copySecret, exists, isCopy } from './transfer'
 
 export interface Steps {
   signal: AbortSignal
@@ -45,6 +45,7 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
   if (!move) return names.length
   await each('Deleting', async (source, target) => {
     if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was being copied, so it was not deleted. Compare it with ${target}.`)
+    await checkSameExpiry(kv, source, target)
     await removeAll(kv, source, move)
   })
   return names.length

@@ -11,11 +11,18 @@ export async function copySecret(kv: Kv, from: string, to: string) {
   const about = await settings(kv, from)
   const versions = readable(about)
   if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete a version first.`)
+
+  // delete_version_after applies only to later writes. It is set after the permanent versions, so that their copies do not expire.
+  const wanted = carried(about)
+  const permanent = versions.filter((v) => !expires(about, v))
+  const initial = permanent.length > 0 ? { ...wanted, delete_version_after: '0s' } : wanted
   // An editor may not write metadata, and default settings need no write.
-  if (!same(carried(about), defaultSettings)) await writeIn('kv-v2', kv.mount, `metadata/${to}`, carried(about), checked)
+  if (!same(initial, defaultSettings)) await writeIn('kv-v2', kv.mount, `metadata/${to}`, initial, checked)
+
   for (const [written, version] of versions.entries()) {
     const { data } = await readSecret(kv, from, version)
     await writeSecret(kv, to, data ?? {}, written)
+    if (version === permanent.at(-1) && !same(initial, wanted)) await writeIn('kv-v2', kv.mount, `metadata/${to}`, wanted, checked)
   }
 }
 
@@ -25,12 +32,28 @@ export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Co
   await copySecret(kv, from, to)
   if (!(await isCopy(kv, from, to)))
     throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
+  await checkSameExpiry(kv, from, to)
   await removeAll(kv, from, confirmed)
+}
+
+/** A move must neither make an expiring version permanent, nor let a permanent one expire. `to` must be a copy of `from`. */
+export async function checkSameExpiry(kv: Kv, from: string, to: string) {
+  if (!kv.v2) return
+  const [source, target] = await Promise.all([settings(kv, from), settings(kv, to)])
+  const copies = readable(target)
+
+  for (const [i, version] of readable(source).entries()) {
+    if (expires(source, version) === expires(target, copies[i])) continue
+    const difference = expires(source, version) ? 'expires, but its copy does not' : 'does not expire, but its copy does'
+    throw new Error(
+      `Version ${version} of ${from} ${difference}, because delete_version_after has changed. Both secrets were kept. Check ${to}, and delete one of them.`,
+    )
+  }
 }
 
 export const moveQuestion = (from: string, to: string) => ({
   title: `Move ${from} to ${to}?`,
-  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path.',
+  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path. Versions that expire start their period again.',
   action: 'Move',
 })
 
@@ -70,6 +93,8 @@ const carried = ({ custom_metadata, max_versions, cas_required, delete_version_a
   ...(rotate_after && { rotate_after }),
   ...(expires_at && { expires_at }),
 })
+
+const expires = ({ versions }: Metadata, version: number | undefined) => version !== undefined && !!versions[version]?.deletion_time
 
 const readable = ({ versions }: Metadata) =>
   Object.keys(versions)
