@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -30,13 +31,16 @@ func TestPromisesHoldThroughACache(t *testing.T) {
 				run  func(*testing.T, *cachingProxy)
 			}{
 				{"a repeated login keeps its token and leases", testRepeatedLogin},
+				{"a second cache does not revoke the first one's token", testChainedCaches},
+				{"a rate limit does not cost a login its token", testRateLimitedLogin},
 				{"a password alone does not satisfy MFA, and codes work once", testSecondFactor},
 				{"a lockout stops the right password", testLockout},
 				{"credentials that the server refuses get no token", testRefusedCredentials},
-				{"a login gets the role's current policies", testNarrowedRole},
+				{"a login gets the role's current limits", testNarrowedRole},
 				{"a response unwraps once", testUnwrapOnce},
 				{"a one-time password is issued once", testOneTimePassword},
 				{"a token that the server refuses gets nothing", testRefusedToken},
+				{"the auto-auth token is checked too", testRefusedAutoAuthToken},
 				{"a revoked token or certificate is not served", testRevokedResponse},
 				{"use limits count", testUseLimit},
 				{"what is not served is still renewed", testRenewedButNotServed},
@@ -72,12 +76,16 @@ func startCachingProxy(t *testing.T, main program) *cachingProxy {
 		path "auth/token/create*" { capabilities = ["update", "sudo"] }`})
 
 	t.Setenv("VAULT_MAX_RETRIES", "1") // for a quick error from the sealed server
-	startProgram(t, main, "-config="+p.configure(t, fmt.Sprintf(`}
-		cache {}
-		listener "tcp" {
-			address     = %q
-			tls_disable = true
-		}`, p.address)))
+	p.listen(t, main, p.configure(t, "}"))
+	return p
+}
+
+// listen starts a proxy or agent with a cache on p's address.
+func (p *cachingProxy) listen(t *testing.T, main program, config string) {
+	listener := filepath.Join(t.TempDir(), "listener.hcl")
+	writeFile(t, listener, fmt.Sprintf("cache {}\nlistener \"tcp\" {\naddress = %q\ntls_disable = true\n}", p.address))
+	startProgram(t, main, "-config="+config, "-config="+listener)
+
 	poll.Within(t, poll.Timeout, func() error {
 		conn, err := net.Dial("tcp", p.address)
 		if err != nil {
@@ -85,7 +93,32 @@ func startCachingProxy(t *testing.T, main program) *cachingProxy {
 		}
 		return conn.Close()
 	})
-	return p
+}
+
+// another starts a second proxy for the same server. config is HCL.
+func (p *cachingProxy) another(t *testing.T, config string) *cachingProxy {
+	file := filepath.Join(t.TempDir(), "proxy.hcl")
+	writeFile(t, file, config)
+
+	second := &cachingProxy{p.testEnv, freeport.Addr(t)}
+	second.listen(t, agent.Proxy, file)
+	return second
+}
+
+// withAutoAuth starts a second proxy, which adds a token of this test's role to each request.
+func (p *cachingProxy) withAutoAuth(t *testing.T, settings object) *cachingProxy {
+	dir := t.TempDir()
+	for name, value := range p.role(t, settings).body {
+		writeFile(t, filepath.Join(dir, name), value.(string))
+	}
+
+	return p.another(t, fmt.Sprintf(`vault { address = %q }
+		api_proxy { use_auto_auth_token = true }
+		auto_auth {
+			method "approle" {
+				config = { role_id_file_path = "%[2]s/role_id", secret_id_file_path = "%[2]s/secret_id" }
+			}
+		}`, p.Nodes[0].Addr, dir))
 }
 
 // request is a write through the proxy.
@@ -218,6 +251,12 @@ func testRepeatedLogin(t *testing.T, p *cachingProxy) {
 	t.Run("without the default policy", func(t *testing.T) {
 		p.cached(t, certificate(p.cached(t, p.role(t, object{"token_no_default_policy": true})).token()))
 	})
+	t.Run("with a policy that denies lookups", func(t *testing.T) {
+		p.write(t, "sys/policies/acl/blind", object{"policy": `path "auth/token/lookup-self" { capabilities = ["deny"] }`})
+		issue := certificate(p.cached(t, p.role(t, object{"token_policies": "wide,blind"})).token())
+		p.miss(t, issue)
+		p.cached(t, issue)
+	})
 	t.Run("batch token", func(t *testing.T) {
 		p.cached(t, certificate(p.cached(t, p.role(t, object{"token_type": "batch"})).token()))
 	})
@@ -252,6 +291,26 @@ func testRepeatedLogin(t *testing.T, p *cachingProxy) {
 		p.refused(t, issue)
 		p.refused(t, login)
 	})
+}
+
+func testChainedCaches(t *testing.T, p *cachingProxy) {
+	front := p.another(t, fmt.Sprintf(`vault { address = "http://%s" }`, p.address))
+	front.cached(t, certificate(front.cached(t, p.role(t, nil)).token()))
+}
+
+func testRateLimitedLogin(t *testing.T, p *cachingProxy) {
+	login := p.role(t, nil)
+	token := p.miss(t, login).token()
+
+	p.write(t, "sys/quotas/rate-limit/logins", object{"path": "auth/approle/", "rate": 1, "interval": "1h"})
+	poll.Until(t, "the rate limit", func() bool { return p.send(t, login).status == http.StatusTooManyRequests })
+	if _, err := p.root.Logical().Delete("sys/quotas/rate-limit/logins"); err != nil {
+		t.Fatal(err)
+	}
+
+	if got := p.send(t, login); got.token() != token {
+		t.Errorf("the login got status %d, and not its earlier token", got.status)
+	}
 }
 
 func testSecondFactor(t *testing.T, p *cachingProxy) {
@@ -336,6 +395,11 @@ func testNarrowedRole(t *testing.T, p *cachingProxy) {
 
 	p.write(t, "auth/approle/role/"+uniqueName(t), object{"token_policies": "default"})
 	p.refused(t, certificate(p.cached(t, login).token()))
+
+	for _, limit := range []object{{"token_max_ttl": "1h"}, {"token_num_uses": 5}} {
+		p.write(t, "auth/approle/role/"+uniqueName(t), limit)
+		p.miss(t, login)
+	}
 }
 
 // wrap returns a request that unwraps the response to a write by the root token.
@@ -388,6 +452,20 @@ func testRefusedToken(t *testing.T, p *cachingProxy) {
 	}
 }
 
+func testRefusedAutoAuthToken(t *testing.T, p *cachingProxy) {
+	second := p.withAutoAuth(t, object{"token_bound_cidrs": "127.0.0.1/32"})
+	second.cached(t, certificate(""))
+
+	stranger := certificate("")
+	stranger.from = net.IPv4(127, 0, 0, 2)
+	second.refused(t, stranger)
+
+	orphan := request{path: "auth/token/create-orphan"}
+	second.cached(t, orphan)
+	p.write(t, "identity/entity/id/"+p.miss(t, p.role(t, nil)).Auth.EntityID, object{"disabled": true})
+	second.refused(t, orphan)
+}
+
 func testRevokedResponse(t *testing.T, p *cachingProxy) {
 	login := p.role(t, nil)
 	p.write(t, "auth/token/revoke", object{"token": p.cached(t, login).token()})
@@ -411,6 +489,13 @@ func testUseLimit(t *testing.T, p *cachingProxy) {
 	issue := certificate(p.miss(t, login).token())
 	p.cached(t, issue)
 	p.refused(t, issue)
+
+	// All clients share the auto-auth token and its leases, so hits must not use it up.
+	second := p.withAutoAuth(t, object{"token_num_uses": 2})
+	second.cached(t, certificate(""))
+	if got := second.send(t, certificate("")); !got.isHit {
+		t.Errorf("the auto-auth token is used up: status %d", got.status)
+	}
 }
 
 func testRenewedButNotServed(t *testing.T, p *cachingProxy) {

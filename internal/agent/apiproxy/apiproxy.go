@@ -37,6 +37,7 @@ const (
 
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
+	TokenInfo() remote.TokenInfo
 	RecheckToken() // tells the source that its token may have been revoked
 }
 
@@ -96,10 +97,7 @@ func New(c *config.Config, host Host, logger hclog.Logger) (*Server, error) {
 		s.cache = newCache(s.reverseProxy, client, s.Metrics.Counter(s.Name+".cache.hit"), s.Metrics.Counter(s.Name+".cache.miss"), logger)
 		s.cache.attachDiskCache(s.DiskCache)
 		if s.Login != nil {
-			s.cache.agentToken = func() string {
-				token, _ := s.Login.Token()
-				return token
-			}
+			s.cache.agentToken = s.Login.TokenInfo
 		}
 	}
 

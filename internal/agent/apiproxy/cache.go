@@ -33,8 +33,8 @@ type cache struct {
 	next       http.Handler
 	client     *api.Client
 	logger     hclog.Logger
-	agentToken func() string   // returns the auto-auth token
-	ctx        context.Context //nolint:containedctx // leases are renewed for as long as the proxy runs
+	agentToken func() remote.TokenInfo // describes the auto-auth token
+	ctx        context.Context         //nolint:containedctx // leases are renewed for as long as the proxy runs
 	started    chan struct{}
 	hit        *metrics.Counter
 	miss       *metrics.Counter
@@ -56,6 +56,9 @@ type cachedResponse struct {
 	Header    http.Header `json:"header"`
 	Body      []byte      `json:"body"`
 	At        time.Time   `json:"at"`
+
+	// HeadersInKey is false if an earlier release stored the response. Its request may then have had a code in a header.
+	HeadersInKey bool `json:"headers_in_key,omitempty"`
 }
 
 // entry is a cached response, together with the values that are used to look it up.
@@ -68,6 +71,7 @@ type entry struct {
 	isOrphan              bool            // issuedToken outlives the token that requested it
 	leaseID               string
 	isCertificate         bool
+	isLookupDenied        bool // the server granted the request right after it denied a lookup of the request's token
 	cancel                context.CancelFunc
 	renewals              chan *api.Secret // the response to a client's latest renewal; senders hold cache.mu
 }
@@ -79,7 +83,7 @@ func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter,
 		hit:        hit,
 		miss:       miss,
 		logger:     logger,
-		agentToken: func() string { return "" },
+		agentToken: func() remote.TokenInfo { return remote.TokenInfo{} },
 		started:    make(chan struct{}),
 		entries:    map[string]*entry{},
 	}
@@ -116,18 +120,15 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Body = io.NopCloser(bytes.NewReader(body))
 
 	key := cacheKey(r, body)
-	var response *bufferedResponse
+	var checked verdict
 	if cached := c.lookup(r.Context(), key); cached != nil {
-		var confirmed bool
-		confirmed, response = c.confirm(r, body, cached)
-		if confirmed {
+		checked = c.confirm(r, body, cached)
+		if checked.mayServe {
 			c.hit.Add(1)
 			cached.write(w)
 			return
 		}
-
-		// Otherwise the next outage would undo the refusal.
-		if response == nil || !response.isOutage() {
+		if checked.isFinal() { // otherwise the next outage would undo the refusal
 			c.forEachMatching(func(e *entry) bool { return e == cached }, c.detach)
 		}
 	}
@@ -135,8 +136,8 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.miss.Add(1)
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
-	if response != nil {
-		response.writeTo(recorded)
+	if checked.response != nil {
+		checked.response.writeTo(recorded)
 	} else {
 		c.next.ServeHTTP(recorded, r)
 	}
@@ -146,7 +147,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if recorded.status >= 300 || recorded.tooLarge {
 		return
 	}
-	c.trackLease(key, r, recorded)
+	c.trackLease(key, r, recorded, checked.wasLookupDenied)
 }
 
 // isCacheable reports whether the response to r may be stored in the cache or served from it.
@@ -206,7 +207,7 @@ func (e *entry) write(w http.ResponseWriter) {
 // trackLease caches a response that contains a token or lease, and starts renewing that token or lease. It
 // ignores other responses. It also ignores a response if the request has a token that the agent does not manage, because the
 // cache would not notice when that token expires.
-func (c *cache) trackLease(key string, r *http.Request, recorded *recorder) {
+func (c *cache) trackLease(key string, r *http.Request, recorded *recorder, wasLookupDenied bool) {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil {
 		return
@@ -227,6 +228,8 @@ func (c *cache) trackLease(key string, r *http.Request, recorded *recorder) {
 		Header:    recorded.Header().Clone(),
 		Body:      bytes.Clone(recorded.body.Bytes()),
 		At:        time.Now(),
+
+		HeadersInKey: true,
 	}, secret)
 	hasUnmanagedToken := e.Token != "" && !c.managesToken(e.Token)
 	isUseless := e.reuse == never && !hasToken && !secret.Renewable
@@ -236,13 +239,14 @@ func (c *cache) trackLease(key string, r *http.Request, recorded *recorder) {
 	}
 
 	e.key = key
+	e.isLookupDenied = wasLookupDenied
 	c.add(e)
 	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
 }
 
 // managesToken reports whether token is the auto-auth token or comes from a cached response.
 func (c *cache) managesToken(token string) bool {
-	return token == c.agentToken() || c.find(func(e *entry) bool { return e.issuedToken == token }) != nil
+	return token == c.agentToken().Token || c.find(func(e *entry) bool { return e.issuedToken == token }) != nil
 }
 
 // newEntry returns a cache entry for a response and its parsed body. It does not set the entry's key. The
@@ -315,7 +319,7 @@ func (c *cache) add(e *entry) {
 	defer c.mu.Unlock()
 
 	if old := c.entries[e.key]; old != nil {
-		c.detach(old) // a concurrent request got it, and its client relies on the renewals
+		c.detach(old) // another client has its credentials, and relies on their renewal
 	}
 	c.entries[e.key] = e
 	c.diskCache.Put(e.recordName(), e.cachedResponse)

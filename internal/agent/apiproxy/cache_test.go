@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
@@ -25,7 +26,7 @@ func cacheBefore(server http.HandlerFunc, client *api.Client) (c *cache, put fun
 			server(w, r)
 		}
 	}), client, counter, counter, hclog.NewNullLogger())
-	c.agentToken = func() string { return "t" }
+	c.agentToken = func() remote.TokenInfo { return remote.TokenInfo{Token: "t"} }
 
 	return c, func(path string) {
 		r := httptest.NewRequest(http.MethodPut, "/v1/"+path, nil)

@@ -15,12 +15,12 @@ var mainHeaders = []string{"X-Vault-Token", "Authorization", "X-Vault-Namespace"
 // neutralHeaders describe the client, the connection or a trace. The server's decision does not depend on them.
 var neutralHeaders = []string{
 	"Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Length", "Content-Type", "Date", "Expect",
-	"Keep-Alive", "Pragma", "Te", "User-Agent", "Via", "X-Vault-Request",
+	"Keep-Alive", "Pragma", "Te", "User-Agent", "Via", "X-Real-Ip", "X-Vault-Request",
 
 	"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", // the proxy replaces these
 
 	"B3", "Baggage", "Elastic-Apm-Traceparent", "Newrelic", "Request-Id", "Sentry-Trace", "Traceparent", "Tracestate", "Uber-Trace-Id",
-	"X-Amzn-Trace-Id", "X-Cloud-Trace-Context", "X-Correlation-Id", "X-Request-Id",
+	"X-Amzn-Trace-Id", "X-Cloud-Trace-Context", "X-Correlation-Id", "X-Ot-Span-Context", "X-Request-Id",
 }
 
 var neutralHeaderPrefixes = []string{"X-B3-", "X-Datadog-", "X-Envoy-"}

@@ -55,6 +55,10 @@ func (b *bufferedResponse) isOutage() bool {
 	return false
 }
 
+func (b *bufferedResponse) isInvalidToken() bool {
+	return b.status == http.StatusForbidden && mentionsInvalidToken(b.body.Bytes())
+}
+
 func (b *bufferedResponse) writeTo(w http.ResponseWriter) {
 	maps.Copy(w.Header(), b.header)
 	w.WriteHeader(cmp.Or(b.status, http.StatusBadGateway))

@@ -23,8 +23,8 @@ func TestOnlyKnownResponsesAreReused(t *testing.T) {
 	}{
 		{"team/auth/approle/login", token, ifLoginSucceeds},
 		{"auth/k3s/home/login/", token, ifLoginSucceeds},
-		{"auth/userpass/login/ada", token, ifPasswordIsAccepted},
-		{"auth/userpass/login/login", token, ifPasswordIsAccepted},
+		{"auth/userpass/login/ada", token, ifServerIsUp},
+		{"auth/userpass/login/login", token, ifServerIsUp},
 		{"auth/token/create-orphan", token, ifTokenIsValid},
 		{"team/auth/token/create/login", token, ifTokenIsValid},
 		{"db/creds/app", leased, ifTokenIsValid},
@@ -41,8 +41,15 @@ func TestOnlyKnownResponsesAreReused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := reuseOf(cachedResponse{Path: test.path, Token: "caller", Body: []byte(test.body)}, secret); got != test.want {
+
+		response := cachedResponse{Path: test.path, Token: "caller", Body: []byte(test.body), HeadersInKey: true}
+		if got := reuseOf(response, secret); got != test.want {
 			t.Errorf("%s %s: got %d, want %d", test.path, test.body, got, test.want)
+		}
+
+		response.HeadersInKey = false
+		if reuseOf(response, secret) == ifLoginSucceeds {
+			t.Errorf("%s: an earlier release's login may have had a code, and would be served in an outage", test.path)
 		}
 	}
 }
@@ -60,8 +67,8 @@ func TestClientCannotCancelTheCheck(t *testing.T) {
 	cancel()
 	r := httptest.NewRequestWithContext(ctx, http.MethodPut, "/v1/any", nil)
 	r.Header.Set("X-Vault-Token", "t")
-	for _, reuse := range []reuse{ifTokenIsValid, ifLoginSucceeds, ifPasswordIsAccepted} {
-		if ok, _ := c.confirm(r, nil, &entry{reuse: reuse}); ok {
+	for _, reuse := range []reuse{ifTokenIsValid, ifLoginSucceeds, ifServerIsUp} {
+		if c.confirm(r, nil, &entry{reuse: reuse}).mayServe {
 			t.Errorf("%d: the response would be served", reuse)
 		}
 	}
@@ -98,8 +105,8 @@ func TestCheckDoesNotWaitForASealedServer(t *testing.T) {
 	server := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: &retryTransport{sealed, 12}}
 	c := newCache(server, nil, nil, nil, hclog.NewNullLogger())
 
-	ok, _ := c.confirm(httptest.NewRequest(http.MethodPut, "/v1/auth/approle/login", nil), nil, &entry{reuse: ifLoginSucceeds})
-	if !ok || attempts != 1 {
-		t.Errorf("served is %t, after %d attempts", ok, attempts)
+	got := c.confirm(httptest.NewRequest(http.MethodPut, "/v1/auth/approle/login", nil), nil, &entry{reuse: ifLoginSucceeds})
+	if !got.mayServe || attempts != 1 {
+		t.Errorf("served is %t, after %d attempts", got.mayServe, attempts)
 	}
 }

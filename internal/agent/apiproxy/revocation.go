@@ -121,17 +121,8 @@ func (c *cache) evictRevoked(r *http.Request, body []byte, status int) {
 
 // evictCertificates evicts all of a PKI mount's certificates after r has revoked one. That is harmless, because none is renewed.
 func (c *cache) evictCertificates(r *http.Request) {
-	mount := joinNamespace(r.Header.Get("X-Vault-Namespace"), path.Dir(strings.TrimPrefix(r.URL.Path, "/v1/")))
+	mount := joinNamespace(r.Header.Get("X-Vault-Namespace"), path.Dir(path.Clean(strings.TrimPrefix(r.URL.Path, "/v1/"))))
 	c.evictMatching(func(e *entry) bool { return e.isCertificate && isUnder(joinNamespace(e.Namespace, e.Path), mount) })
-}
-
-func (r cachedResponse) hasUseLimit() bool {
-	var response struct {
-		Auth struct {
-			Uses int `json:"num_uses"`
-		} `json:"auth"`
-	}
-	return json.Unmarshal(r.Body, &response) != nil || response.Auth.Uses != 0
 }
 
 // isUnwrapped reports whether the response was wrapped. If so, the namespace of its lease is unknown.

@@ -137,6 +137,13 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	return client, nil
 }
 
+// TokenInfo is what a client needs to know before it looks a token up.
+type TokenInfo struct {
+	Token, Namespace string
+	Policies         []string
+	MayHaveUseLimit  bool // if so, a lookup consumes a use
+}
+
 // IsRejected reports whether the server rejected the request, so that a retry would fail too. Other errors mean that the server is
 // unreachable, sealed, busy or electing a leader.
 func IsRejected(err error) bool {

@@ -207,7 +207,7 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 	return secret, nil
 }
 
-// unlimitedUses is the key in a login response's Data that sendLogin sets to true if the token has no use limit.
+// unlimitedUses is the key in a login response's Data that is true if the token has no use limit.
 const unlimitedUses = "unlimited_uses"
 
 // fileLogin logs in with the content of one file.
@@ -413,7 +413,18 @@ func (m *tokenFile) login(ctx context.Context, client *api.Client) (*api.Secret,
 		return nil, err
 	}
 	renewable, err := secret.TokenIsRenewable()
-	return &api.Secret{Auth: &api.SecretAuth{ClientToken: token, LeaseDuration: int(ttl.Seconds()), Renewable: renewable}}, err
+	if err != nil {
+		return nil, err
+	}
+	policies, err := secret.TokenPolicies()
+	if err != nil {
+		return nil, err
+	}
+
+	return &api.Secret{
+		Auth: &api.SecretAuth{ClientToken: token, LeaseDuration: int(ttl.Seconds()), Renewable: renewable, Policies: policies},
+		Data: map[string]any{unlimitedUses: secret.Data["num_uses"] == json.Number("0")},
+	}, nil
 }
 
 func (m *tokenFile) changed() bool               { return m.file.changed() }

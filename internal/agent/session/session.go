@@ -49,7 +49,7 @@ type Session struct {
 	shared   bool            // other processes may be using the token, because a sink is configured now or was before a reload
 
 	mu      sync.Mutex
-	token   string
+	token   remote.TokenInfo
 	changed chan struct{} // closed when the token is replaced
 
 	sinksWritten chan struct{} // closed once a token has been written to every sink
@@ -135,7 +135,14 @@ func (s *Session) inherit(previous *Session) {
 func (s *Session) Token() (token string, next <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.token, s.changed
+	return s.token.Token, s.changed
+}
+
+// TokenInfo describes the current token.
+func (s *Session) TokenInfo() remote.TokenInfo {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.token
 }
 
 // SinksWritten returns a channel that is closed once every sink has received a token.
@@ -190,7 +197,7 @@ func (s *Session) Run(ctx context.Context) error {
 		if secret.Auth == nil { // the token is wrapped, so the agent can neither use nor renew it
 			s.awaitWake(ctx, nil, nil)
 		} else {
-			s.publish(secret.Auth.ClientToken)
+			s.publish(secret)
 			s.keepRenewed(ctx, secret)
 		}
 
@@ -212,10 +219,16 @@ func (s *Session) setLogin(secret *api.Secret) {
 	}
 }
 
-func (s *Session) publish(token string) {
+func (s *Session) publish(login *api.Secret) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.token = token
+
+	s.token = remote.TokenInfo{
+		Token:           login.Auth.ClientToken,
+		Namespace:       s.auth.Method.Namespace,
+		Policies:        login.Auth.Policies,
+		MayHaveUseLimit: login.Data[unlimitedUses] != true,
+	}
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
