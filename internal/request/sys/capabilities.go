@@ -2,6 +2,8 @@ package sys
 
 import (
 	"context"
+	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -53,22 +55,39 @@ const maxChecked = 1000
 // and returns false for a path outside it.
 func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engine.Request) (*engine.Response, error) {
 	paths := append(req.Data.Strings("paths"), req.Data.Strings("path")...)
+	exact := untrimmedPaths(req)
+	count := max(len(paths), len(exact))
 	switch {
 	case len(paths) == 0:
 		return nil, engine.Invalidf("paths must be supplied")
-	case len(paths) > maxChecked:
-		return nil, engine.Invalidf("a request can check at most %d paths, but this one has %d: send the rest in another request", maxChecked, len(paths))
+	case count > maxChecked:
+		return nil, engine.Invalidf("a request can check at most %d paths, but this one has %d: send the rest in another request", maxChecked, count)
 	}
+
 	data := map[string]any{}
-	for _, p := range paths {
+	for _, p := range slices.Concat(paths, exact) {
 		if path, ok := known(strings.TrimPrefix(p, "/")); ok {
 			data[p] = acl.Capabilities(path)
 		} else {
 			data[p] = []string{"deny"}
 		}
 	}
+
 	if len(paths) == 1 {
 		data["capabilities"] = data[paths[0]]
 	}
 	return &engine.Response{TopLevel: true, Data: data}, nil
+}
+
+// untrimmedPaths returns the items of a JSON array of paths that have outer spaces. As in Vault, a list parameter drops those.
+// But "db " is another secret than "db", so the response has both.
+func untrimmedPaths(req *engine.Request) []string {
+	var body struct {
+		Paths []string `json:"paths"`
+	}
+	if err := json.Unmarshal(req.Body, &body); err != nil {
+		return nil // paths is a string, in which spaces only surround commas
+	}
+
+	return slices.DeleteFunc(body.Paths, func(path string) bool { return path == strings.TrimSpace(path) })
 }
