@@ -1,6 +1,7 @@
 import './shell/initialUrl'
 import { createRootRoute, createRoute, createRouter, Link, lazyRouteComponent, Outlet, redirect, retainSearchParams } from '@tanstack/react-router'
 import { Loading, Problem } from './kit'
+import { createHistory, markUnaddressable } from './shell/address'
 import { Front } from './shell/Front'
 import { Gate } from './shell/Gate'
 import { NamespaceScope } from './shell/NamespaceScope'
@@ -61,7 +62,13 @@ const shell = createRoute({
 })
 // A page starts anew for each record, so that input for one can never be saved to another.
 const page = <P extends string>(path: P, load: () => Promise<{ default: () => React.ReactNode }>) =>
-  createRoute({ getParentRoute: () => shell, path, component: lazyRouteComponent(load), remountDeps: ({ params }) => params })
+  createRoute({
+    getParentRoute: () => shell,
+    path,
+    params: { stringify: markUnaddressable },
+    component: lazyRouteComponent(load),
+    remountDeps: ({ params }) => params,
+  })
 
 const home = page('/', () => import('./pages/start/Start'))
 const unwrap = createRoute({ getParentRoute: () => root, path: '/unwrap', component: lazyRouteComponent(() => import('./pages/secrets/Unwrap')) })
@@ -110,7 +117,7 @@ const pages = [
 ] as const
 
 export const router = createRouter({
-  basepath: '/ui',
+  history: createHistory(),
   parseSearch,
   stringifySearch,
   routeTree: root.addChildren([oidcCallback, authorize, passkey, vault, unwrap, shell.addChildren([home, ...pages])]),

@@ -44,6 +44,9 @@ type Method = 'GET' | 'POST' | 'PATCH'
 /** Encodes each segment of a path and keeps its slashes: names of secrets may hold anything. */
 export const encodePath = (path: string) => path.split('/').map(encodeURIComponent).join('/')
 
+/** A browser sends each character of a header as one byte. */
+export const utf8Header = (text: string) => String.fromCharCode(...new TextEncoder().encode(text))
+
 async function send(method: string, path: string, options: Options): Promise<Response> {
   // The browser would resolve these segments, and so send the request to another record than the one that was named.
   if (/(^|\/)\.\.?(\/|$)/.test(path)) throw new ApiError(400, [`${path} is not a valid path: it contains “.” or “..”.`], path)
@@ -53,8 +56,8 @@ async function send(method: string, path: string, options: Options): Promise<Res
   const token = options.token ?? session.token()
   if (token) headers['X-Vault-Token'] = token
   const namespace = options.namespace ?? session.namespace()
-  if (/[^ -~]/.test(namespace)) throw new ApiError(400, [`${namespace} is not a valid namespace.`], path) // a header cannot hold it
-  if (namespace) headers['X-Vault-Namespace'] = namespace
+  if (/[\s\p{Cc}]/u.test(namespace)) throw new ApiError(400, [`${namespace} is not a valid namespace.`], path) // a header would not keep it
+  if (namespace) headers['X-Vault-Namespace'] = utf8Header(namespace)
   if (options.wrapSeconds) headers['X-Vault-Wrap-TTL'] = `${options.wrapSeconds}s`
   if (options.body !== undefined) headers['Content-Type'] ??= method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
   const suffix = query.size > 0 ? `?${query}` : ''

@@ -1,10 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
-import { Link, Outlet, useNavigate, useRouterState } from '@tanstack/react-router'
+import { Link, useNavigate, useRouterState } from '@tanstack/react-router'
 import { lazy, Suspense, useEffect, useRef, useState } from 'react'
 import { leave } from '../api/auth'
 import { sealStatus, useSession } from '../api/queries'
 import { Button, Icon, Mark, Menu } from '../kit'
 import { mayLeave } from '../kit/leaving'
+import { AddressedPage } from './AddressedPage'
 import { NamespacePicker } from './NamespacePicker'
 import { ReachableNamespace } from './NamespaceScope'
 import { nav, useNavEntries } from './nav'
@@ -68,7 +69,7 @@ export function Shell() {
         <OutageBanner />
         <ReachableNamespace>
           <RootOnlyPages>
-            <Outlet />
+            <AddressedPage />
           </RootOnlyPages>
         </ReachableNamespace>
       </main>

@@ -1,3 +1,4 @@
+import { utf8Header } from '../../api/client'
 import { session } from '../../api/session'
 import { initialUrl } from '../../shell/initialUrl'
 
@@ -21,7 +22,7 @@ export function asked() {
 export async function authorize(provider: string, namespace: string, query: URLSearchParams): Promise<Outcome> {
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' }
   if (session.token()) headers['X-Vault-Token'] = session.token()
-  if (namespace) headers['X-Vault-Namespace'] = namespace
+  if (namespace) headers['X-Vault-Namespace'] = utf8Header(namespace)
   const path = `/v1/identity/oidc/provider/${encodeURIComponent(provider)}/authorize?${query}`
   const answer = await fetch(path, { headers, cache: 'no-store', credentials: 'omit', redirect: 'error' })
   const body = (await answer.json()) as Outcome & { errors?: string[] }
