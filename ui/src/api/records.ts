@@ -1,5 +1,6 @@
 import { list, readFields, write } from './client'
 import { ApiError, isForbidden, isMissing } from './errors'
+import { foldCase } from './names'
 import type { Checked } from './permits'
 
 // The API creates and overwrites a record with the same request. This module finds out which of the two a write would do.
@@ -83,11 +84,11 @@ async function isTaken({ under, name, nested }: PathRecord): Promise<boolean | u
   // Only a read tells whether the server ignores case in these names. With a list, assume that it does.
   const found = await unlessForbidden(find(under + name).then(Boolean))
   if (found !== undefined || name.includes('/')) return found
-  return (await unlessForbidden(list(under)))?.some((other) => foldCase(other.replace(/\/$/, '')) === foldCase(name))
+  return (await unlessForbidden(list(under)))?.some((other) => foldWidely(other.replace(/\/$/, '')) === foldWidely(name))
 }
 
-// Go lowers İ to i; JavaScript adds a combining dot.
-const foldCase = (name: string) => name.replaceAll('İ', 'i').toLowerCase().toUpperCase()
+// Some routes also treat "ſ" as "s".
+const foldWidely = (name: string) => foldCase(name).toUpperCase()
 
 async function mayUpdate(path: string): Promise<boolean> {
   const response = await unlessForbidden(write('sys/capabilities-self', { paths: [path] }))

@@ -9,7 +9,7 @@ import { covers, usable } from '../api/usable'
 import { Note, TextField, toast, warn } from '.'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, Fields, type Values, words } from './SchemaForm'
-import { vaultCommand } from './shell'
+import { shellQuote, vaultCommand } from './shell'
 import { timeField } from './timeField'
 import { useEdits } from './useEdits'
 
@@ -124,7 +124,7 @@ export function Settings({
     </Allowed>
   )
   const form = (had: Record<string, unknown>) => (
-    <Described at={`/${under}${of.param ?? '{name}'}`} command={`vault write ${under}${name || 'NAME'} …`} below={name ? facts(had) : maybe}>
+    <Described at={`/${under}${of.param ?? '{name}'}`} command={`vault write ${shellQuote(under + (name || 'NAME'))} …`} below={name ? facts(had) : maybe}>
       {(schema) => <Form {...of} schema={schema} had={had} />}
     </Described>
   )

@@ -54,7 +54,7 @@ export function CheckAccess() {
           />
           <Select
             label="Capability"
-            value={input.capability ?? (input.path.trim().endsWith('/') ? 'list' : 'read')}
+            value={input.capability ?? (input.path.endsWith('/') ? 'list' : 'read')}
             options={operations.map((value) => ({ value, label: value }))}
             onChange={(value) => edit({ capability: value as Operation })}
           />
@@ -79,12 +79,12 @@ export function CheckAccess() {
 }
 
 function Result({ input, target }: { input: Input; target: Target }) {
-  const query: AccessQuery = { path: input.path.trim().replace(/^\/v1\//, ''), capability: input.capability, path_type: input.exact ? 'api' : undefined }
+  const query: AccessQuery = { path: input.path.replace(/^\/v1\//, ''), capability: input.capability, path_type: input.exact ? 'api' : undefined }
   if (target === 'everyone') return <WhoHasAccess query={query} />
-  const name = input.name.trim()
+  const { name } = input
   return (
     <Card title="Explanation">
-      <Explanation query={query} subject={{ self: undefined, role: { role: name }, accessor: { accessor: name } }[target]} />
+      <Explanation query={query} subject={{ self: undefined, role: { role: name }, accessor: { accessor: name.trim() } }[target]} />
     </Card>
   )
 }

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { Holder } from '../../api/generated'
+import { foldCase } from '../../api/names'
 import { type Mounts, mounts, useMay, useNamespace } from '../../api/queries'
 import { Badge } from '../../kit'
 import { policyLink, RecordLink } from '../../kit/RecordLink'
@@ -56,7 +57,7 @@ function Person({ holder, mount }: { holder: Holder; mount: string }) {
 
   const entities = mayList ? data : undefined
   const found = entities?.find(({ aliases }) =>
-    aliases?.some((alias) => alias.mount_path === `auth/${mount}/` && alias.name.toLowerCase() === holder.name.toLowerCase()),
+    aliases?.some((alias) => alias.mount_path === `auth/${mount}/` && foldCase(alias.name) === foldCase(holder.name)),
   )
   return found ? labelOf(found) : <Entity holder={holder} name={holder.entity} fallback={`${holder.name} (${mount})`} />
 }

@@ -1,6 +1,7 @@
 import type { QueryClient } from '@tanstack/react-query'
 import { read } from '../../api/client'
 import { isMissing } from '../../api/errors'
+import { foldCase } from '../../api/names'
 import { allows, capabilities } from '../../api/queries'
 
 /** The part of a label such as "ada (userpass)" or "shop/web (kubernetes)" that records contain. */
@@ -16,7 +17,7 @@ export async function callerFilter(client: QueryClient, name: string) {
 
   try {
     const { id, aliases } = (await read(path)).data
-    const findsEveryLogin = (aliases ?? []).every((alias) => alias.name.toLowerCase().includes(name.toLowerCase()))
+    const findsEveryLogin = (aliases ?? []).every((alias) => foldCase(alias.name).includes(foldCase(name)))
     return findsEveryLogin ? name : id
   } catch (e) {
     if (isMissing(e)) return loginOf(name)

@@ -1,5 +1,6 @@
 import './connect.css'
 import { useNamespace } from '../../api/queries'
+import { Note } from '../../kit'
 import { Card, Snippet } from '../../kit/parts'
 import { appsNamespace, type Source } from './application'
 import { Connect } from './Connect'
@@ -10,11 +11,19 @@ import { OneManifest } from './OneManifest'
 export default function Use(secret: Omit<Source, 'namespace'>) {
   const source = { ...secret, namespace: useNamespace() }
   const namespace = appsNamespace(source)
+
+  // The command line trims its arguments, so it would read another secret.
+  const hasOuterSpace = [secret.kv.mount.slice(0, -1), secret.path].some((name) => name !== name.trim())
+
   return (
     <div className="stack">
       <Card title="Connect an application">{namespace ? <OneManifest source={source} namespace={namespace} /> : <Connect source={source} />}</Card>
       <Card title="From a terminal">
-        <Snippet title="Command line" text={cli(source)} />
+        {hasOuterSpace ? (
+          <Note kind="warn">The command line drops spaces around a path or mount, so it would use another secret. Use the HTTP API, or rename this one.</Note>
+        ) : (
+          <Snippet title="Command line" text={cli(source)} />
+        )}
         <Snippet title="HTTP API" text={curl(source, location.origin)} />
       </Card>
     </div>

@@ -8,6 +8,7 @@ import { ConfigForm } from '../../kit/ConfigForm'
 import { Card, Facts, Loaded } from '../../kit/parts'
 import { words } from '../../kit/SchemaForm'
 import { Described } from '../../kit/Settings'
+import { shellQuote } from '../../kit/shell'
 import { EngineTrail } from './RecordPage'
 import { engineKey, pageLink } from './records'
 
@@ -58,7 +59,7 @@ export function ConfigPage({ mount, about, first, actions }: { mount: string; ab
       </PageHead>
       <Loaded of={found}>
         {(stored) => (
-          <Described at={`/${path}`} command={`vault write ${path} …`}>
+          <Described at={`/${path}`} command={`vault write ${shellQuote(path)} …`}>
             {(schema) => <ConfigForm of="engine" path={path} queryKey={engineKey(mount)} schema={schema} stored={stored} first={first} merges />}
           </Described>
         )}

@@ -18,7 +18,8 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
   const client = useQueryClient()
   const { data: known = [] } = useQuery(methods)
   const { data: mounted } = useQuery(mounts)
-  const [name, setName] = useState(rule?.name ?? '')
+  const [typed, setName] = useState('')
+  const name = rule?.name ?? typed.trim()
   const [lists, setLists] = useState(() => Object.fromEntries(fields.map((f) => [f, rule?.[f] ?? []])) as Lists)
   const [before] = useState(lists)
   const set = (field: keyof Lists) => (ids: string[]) => setLists((had) => ({ ...had, [field]: ids }))
@@ -29,21 +30,21 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
       <ActForm
         action="Save"
         cancel={onClose}
-        disabled={!name.trim()}
+        disabled={!name}
         onSubmit={async (guard) => {
           if (lists.mfa_method_ids.length === 0) throw new Error('Choose at least one method.')
           if (fields.every((f) => f === 'mfa_method_ids' || lists[f].length === 0)) {
             throw new Error('Choose who the rule applies to: an auth method type, an auth method, a group or an entity.')
           }
-          await guard.save({ kind: 'rule', under: 'identity/mfa/login-enforcement/', name: name.trim(), isNew: !rule }, (checked) =>
-            write(`identity/mfa/login-enforcement/${name.trim()}`, rule ? differing(lists, before) : lists, checked),
+          await guard.save({ kind: 'rule', under: 'identity/mfa/login-enforcement/', name, isNew: !rule }, (checked) =>
+            write(`identity/mfa/login-enforcement/${name}`, rule ? differing(lists, before) : lists, checked),
           )
           await client.invalidateQueries({ queryKey: ['mfa'] })
-          toast(`${name.trim()} saved.`)
+          toast(`${name} saved.`)
           onClose()
         }}
       >
-        {!rule && <TextField label="Name" field="name" value={name} onChange={setName} code autoFocus required />}
+        {!rule && <TextField label="Name" field="name" value={typed} onChange={setName} code autoFocus required />}
         <Checks
           label="Any of these methods"
           field="mfa_method_ids"

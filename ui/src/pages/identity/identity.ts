@@ -2,6 +2,7 @@ import { type QueryClient, queryOptions } from '@tanstack/react-query'
 import { read, write } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
 import type { SysEntityInfo, SysEntityListed, SysGroupInfo, SysGroupListed } from '../../api/generated'
+import { foldCase } from '../../api/names'
 import { allows, capabilities } from '../../api/queries'
 import { isGenerated, isOpaque, withLabels } from './labels'
 
@@ -43,7 +44,7 @@ export const named = (of: Of) =>
 export const one = (of: Of, id: string) =>
   queryOptions({ queryKey: ['identity', of, id], queryFn: async ({ signal }) => (await read(`identity/${of}/id/${id}`, { signal })).data })
 
-const sameName = (a = '', b = '') => a.toLowerCase() === b.toLowerCase()
+const sameName = (a = '', b = '') => foldCase(a) === foldCase(b)
 
 export async function hasName(of: Of, name: string) {
   try {

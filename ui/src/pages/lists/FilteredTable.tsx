@@ -1,4 +1,5 @@
 import { type ComponentProps, useRef, useState } from 'react'
+import { foldCase } from '../../api/names'
 import { Button, counted, Empty, SearchField, Table } from '../../kit'
 import './lists.css'
 
@@ -18,7 +19,7 @@ export function FilteredTable<Row>({ rows, one, text, empty, minRowsToFilter = 9
   const [filter, setFilter] = useState('')
   const [limit, setLimit] = useState(pageSize)
   const list = useRef<HTMLDivElement>(null)
-  const matches = rows.filter((row) => (text ?? table.id)(row).toLowerCase().includes(filter.trim().toLowerCase()))
+  const matches = rows.filter((row) => foldCase((text ?? table.id)(row)).includes(foldCase(filter.trim())))
   return (
     <div ref={list}>
       {(rows.length >= minRowsToFilter || filter) && (

@@ -4,6 +4,7 @@ import { useNavigate, useParams } from '@tanstack/react-router'
 import { type FormEvent, lazy, Suspense, useMemo, useRef, useState } from 'react'
 import { remove } from '../../api/client'
 import { isMissing } from '../../api/errors'
+import { foldCase } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { reread } from '../../api/records'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast } from '../../kit'
@@ -59,7 +60,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
   const maySave = useMay(name ? `sys/policies/acl/${name}` : '', 'update')
   const mayDelete = useMay(old ? `sys/policies/acl/${old}` : '', 'delete')
   const extensions = useMemo(() => hcl && [hcl.hcl, hcl.completePolicy(() => client.ensureQueryData(knownPaths).catch(() => [])), hcl.marks], [hcl, client])
-  const exists = !old && !!have?.includes(name.trim().toLowerCase())
+  const exists = !old && !!have?.includes(foldCase(name.trim()))
 
   const store = async (draft: Draft) => {
     if (old) {
@@ -77,7 +78,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
     await client.invalidateQueries({ queryKey: ['policies'] })
     await client.invalidateQueries({ queryKey: ['capabilities'] })
     toast(`Policy ${draft.name} saved. The policy applies to new requests immediately.`)
-    if (!old) void navigate({ to: '/policies/edit/$name', params: { name: draft.name.toLowerCase() }, ignoreBlocker: true })
+    if (!old) void navigate({ to: '/policies/edit/$name', params: { name: foldCase(draft.name) }, ignoreBlocker: true })
   }
   const markErrors = async (step: () => Promise<void>) => {
     if (view.current && hcl) hcl.mark(view.current, [])
@@ -184,7 +185,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
           {dirty && old && <Button onPress={() => setText(base)}>Undo changes</Button>}
         </div>
       </form>
-      {old && <UsedBy policy={old.toLowerCase()} />}
+      {old && <UsedBy policy={foldCase(old)} />}
       {dialog}
       {preview.dialog}
       <Unsaved when={dirty || (!old && !!name)} />

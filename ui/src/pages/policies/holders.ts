@@ -4,6 +4,7 @@ import { list, readFields } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import type { Holder } from '../../api/generated'
 import { limited } from '../../api/limit'
+import { foldCase } from '../../api/names'
 import { allows, type Capability, capabilities, mounts } from '../../api/queries'
 import { kinds } from '../auth/methods'
 import { named } from '../identity/identity'
@@ -67,7 +68,7 @@ async function listRecords(scan: Scan): Promise<NamedHolder[]> {
   const ownerOfLogin = new Map<string, { name: string; label: string }>()
   for (const { id, name, label, aliases } of entities) {
     records.push({ kind: 'entity', noun: '', name, label, path: `identity/entity/id/${id}` })
-    for (const alias of aliases ?? []) ownerOfLogin.set(`${alias.mount_path}${alias.name.toLowerCase()}`, { name, label })
+    for (const alias of aliases ?? []) ownerOfLogin.set(`${alias.mount_path}${foldCase(alias.name)}`, { name, label })
   }
 
   for (const [i, { mount, one, path }] of collections.entries()) {

@@ -1,10 +1,11 @@
 import type { Review } from '../../api/generated'
+import { foldCase } from '../../api/names'
 
 /** The policies that a group, entity or role can give to a token. GitHub's mappings have them in `value`. */
 export function policiesIn({ policies, token_policies, allowed_policies, value }: Record<string, unknown>): string[] {
   const mapped = typeof value === 'string' ? value.split(',') : []
   const names = [policies, token_policies, allowed_policies, mapped].flat().filter((name) => typeof name === 'string')
-  return [...new Set(names.map((name) => name.trim().toLowerCase()).filter(Boolean))]
+  return [...new Set(names.map((name) => foldCase(name.trim())).filter(Boolean))]
 }
 
 /** The access review never reports these as unused. */

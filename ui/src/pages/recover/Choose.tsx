@@ -50,12 +50,11 @@ function SecretPath() {
   const [problem, setProblem] = useState<string>()
   const submit = (e: FormEvent) => {
     e.preventDefault()
-    const full = text.trim()
-    const mount = sources?.find((s) => full.startsWith(s.mount))?.mount
-    if (full && !mount) return setProblem('Start with the path of an enabled KV mount, such as secret/.')
-    if (full && isBadPath(full)) return setProblem(badPathHint)
+    const mount = sources?.find((s) => text.startsWith(s.mount))?.mount
+    if (text && !mount) return setProblem('Start with the path of an enabled KV mount, such as secret/.')
+    if (text && isBadPath(text)) return setProblem(badPathHint)
     setProblem(undefined)
-    void navigate({ to: '/recover', search: (now) => ({ ...now, version: undefined, mount, path: mount && full.slice(mount.length) }) })
+    void navigate({ to: '/recover', search: (now) => ({ ...now, version: undefined, mount, path: mount && text.slice(mount.length) }) })
   }
   return (
     <form className="row-top secret-path" onSubmit={submit}>

@@ -3,6 +3,7 @@ import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { isForbidden, isMissing } from '../../api/errors'
 import { stringify } from '../../api/json'
+import { trimTyped } from '../../api/names'
 import { Button, Loading, Note, PageHead, Problem, TextField } from '../../kit'
 import { Unsaved } from '../../kit/parts'
 import { Conflict } from './Conflict'
@@ -57,7 +58,7 @@ function Writer({ kv, path: fixed, folder = '', start }: { kv: Kv; path?: string
   const [review, setReview] = useState(false)
   const { data, problem: wrong } = dataOf(draft)
   const isNew = fixed === undefined
-  const path = fixed ?? name.trim()
+  const path = fixed ?? trimTyped(name, folder)
   const bad = isNew && name !== folder && isBadPath(path)
   const saving = useSaving(kv, path, isNew, start)
   const { saved, conflict } = saving

@@ -8,7 +8,7 @@ export function OpenPath({ under = '/secrets', mount, folder }: { under?: '/secr
   const navigate = useNavigate()
   const go = (e: FormEvent) => {
     e.preventDefault()
-    if (path.trim()) void navigate({ to: `${under}/$mount/${path.endsWith('/') ? 'list' : 'show'}/$`, params: { mount, _splat: path.trim() } })
+    if (path) void navigate({ to: `${under}/$mount/${path.endsWith('/') ? 'list' : 'show'}/$`, params: { mount, _splat: path.replace(/^\/+/, '') } })
   }
   return (
     <form className="row-top open-path" onSubmit={go}>

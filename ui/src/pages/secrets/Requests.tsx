@@ -65,7 +65,7 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
   const [answer, setAnswer] = useState<unknown>()
   const loading = useAct()
   const asked = placeholders(path)
-  const target = { type, mount, stores, pattern: path, path: path.replace(/\{(\w+)\}/g, (_, name: string) => names[name]?.trim() ?? '') }
+  const target = { type, mount, stores, pattern: path, path: path.replace(/\{(\w+)\}/g, (_, name: string) => names[name] ?? '') }
   const at = mount + target.path
   const ready = asked.every((name) => names[name]?.trim())
   const load = async () => {
@@ -86,7 +86,7 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
         const send = async (guard: Guard) => {
           if (!(await mayDiscard())) return
           setAnswer(undefined)
-          for (const name of asked) checkName(names[name]?.trim() ?? '')
+          for (const name of asked) checkName(names[name] ?? '')
           if (act === 'List') return setAnswer({ keys: await list(at) })
           if (act === 'Read') return setAnswer(await readAny(at))
           const got = act === 'Delete' ? await sendDelete(guard, target) : await write(guard)

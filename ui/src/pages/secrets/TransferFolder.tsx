@@ -1,6 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useRef, useState } from 'react'
+import { trimTyped } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '../../kit'
 import { useGuard } from '../../kit/guard'
@@ -20,7 +21,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
   const stop = useRef<AbortController>(undefined)
   const act = useAct()
   const [guard, dialog] = useGuard()
-  const to = asFolder(typed.trim())
+  const to = asFolder(trimTyped(typed, folder))
   const bad = to !== '' && isBadPath(to.slice(0, -1))
   const subject = only ? counted(only.length, 'secret') : 'this folder'
   const run = async () => {

@@ -83,7 +83,7 @@ function Form({ name = '', plan }: { name?: string; plan?: Plan }) {
       cancel={() => void navigate(back)}
       onSubmit={async (guard) => {
         const body = bodyOf(draft, plan && stored)
-        const called = draft.name.trim()
+        const called = plan ? draft.name : draft.name.trim()
         if (!called) throw new FieldError('name', 'Enter a name.')
         const record = { kind: 'schedule', under: `${auto}/config/`, name: called, isNew: !plan }
         const response = await confirmIfShared(guard, (consent) =>

@@ -26,11 +26,11 @@ export function LocalForm({ name, plan, onClose, onDone }: { name: string; plan?
         <ActForm
           action="Save"
           cancel={onClose}
-          disabled={!called.trim()}
+          disabled={!name && !called.trim()}
           onSubmit={async (guard) => {
             const form = edits.of(schema, had)
             const body = plan ? form.changes() : form.all([...planned, 'storage_type'])
-            const record = { kind: 'schedule', under: `${auto}/config/`, name: called.trim(), isNew: !plan }
+            const record = { kind: 'schedule', under: `${auto}/config/`, name: name || called.trim(), isNew: !plan }
             await confirmIfShared(guard, (consent) => guard.save(record, (checked) => write(`${auto}/config/${record.name}`, { ...body, ...consent }, checked)))
             await onDone()
             onClose()

@@ -17,7 +17,7 @@ export function Unlisted({ mount, collection, one }: { mount: string; collection
   const patterns = items.filter((item) => item.wildcard).map((item) => (item.name === '*' ? 'any name' : item.name))
   const open = (e: FormEvent) => {
     e.preventDefault()
-    if (name.trim()) void navigate(itemLink({ mount, type, collection, name: name.trim() }))
+    if (name) void navigate(itemLink({ mount, type, collection, name }))
   }
   return (
     <div className="stack">

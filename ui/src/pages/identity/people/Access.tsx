@@ -1,6 +1,7 @@
 import { useQueries, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { write } from '../../../api/client'
+import { foldCase } from '../../../api/names'
 import { useMay } from '../../../api/queries'
 import { reread } from '../../../api/records'
 import { Button, Dialog, Loading, Table } from '../../../kit'
@@ -21,7 +22,7 @@ function usePolicies({ entity, logins }: Person) {
 
   const sources = new Map<string, string[]>()
   function add(policies: string[], source: string) {
-    for (const policy of new Set(policies.map((name) => name.toLowerCase()))) sources.set(policy, [...(sources.get(policy) ?? []), source])
+    for (const policy of new Set(policies.map(foldCase))) sources.set(policy, [...(sources.get(policy) ?? []), source])
   }
 
   add(entity?.policies ?? [], 'Given directly')

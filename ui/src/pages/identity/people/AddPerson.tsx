@@ -32,7 +32,7 @@ export default function AddPerson({ mounts, onClose }: { mounts: string[]; onClo
   const [added, setAdded] = useState<{ id: string; password: string }>()
   const attempt = useRef<Attempt>({}).current
 
-  const name = typedName.trim().toLowerCase()
+  const name = typedName.trim()
   const needsFactor = wantsFactor && !cannotEnforce
   const isStarted = busy || !!attempt.entityId
 

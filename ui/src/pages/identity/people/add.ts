@@ -1,5 +1,6 @@
 import type { QueryClient } from '@tanstack/react-query'
 import { read, write, writeIn } from '../../../api/client'
+import { foldCase } from '../../../api/names'
 import { checkName, ifFree, NameTaken, reread } from '../../../api/records'
 import { requireFactor } from './enforce'
 import { changedGroups, checkGroups, setMember } from './membership'
@@ -9,7 +10,7 @@ import { runSteps } from './steps'
 import { entityOf, readEntity, userpassMounts } from './users'
 
 export interface NewPerson {
-  /** In lower case, so that the alias matches the name that userpass reports at login. */
+  /** As it was typed. The server folds its case. */
   name: string
   mount: string
   password: string
@@ -25,10 +26,11 @@ export interface Attempt {
   entityId?: string
 }
 
+/** The alias precedes the user, and must have the name that userpass will report. Otherwise a login gets a new entity, without the second factor. */
 async function findLogin({ name, mount }: NewPerson): Promise<Login | undefined> {
   const { data } = await read('sys/internal/ui/mounts')
   const found = userpassMounts(data).find((m) => m.mount_path === `auth/${mount}/`)
-  return found && { ...found, name }
+  return found && { ...found, name: foldCase(name) }
 }
 
 /** Returns a permit if no user, alias or entity has the name, except those of this attempt. */
@@ -83,7 +85,7 @@ export async function addPerson(client: QueryClient, person: NewPerson, attempt:
   async function createAlias() {
     const login = await findLogin(person)
     if (!login) throw new Error(`${mount} is not a userpass auth method.`)
-    await write('identity/entity-alias', { name, mount_accessor: login.mount_accessor, canonical_id: id }, await checkFree(person, attempt))
+    await write('identity/entity-alias', { name: login.name, mount_accessor: login.mount_accessor, canonical_id: id }, await checkFree(person, attempt))
   }
 
   async function giveAccess() {

@@ -1,3 +1,4 @@
+import { foldCase } from '../../../api/names'
 import type { Identity } from '../../../api/session'
 import type { Entity } from '../identity'
 
@@ -27,8 +28,8 @@ export const hasPassword = ({ name, mount_type }: Login) => mount_type === 'user
 /** Logins that the UI cannot delete. Only a disabled entity keeps them out. */
 export const externalLogins = (logins: Login[]) => logins.filter((login) => login.mount_path && login.mount_type !== 'userpass')
 
-/** Lowers each letter separately, as userpass does. JavaScript would treat a final sigma differently. */
-export const username = (login: Pick<Login, 'name'>) => [...login.name].map((letter) => letter.toLowerCase()).join('')
+/** The name as userpass stores it. */
+export const username = (login: Pick<Login, 'name'>) => foldCase(login.name)
 
 export const userPath = (login: Login) => `${login.mount_path}users/${username(login)}`
 export const mountName = (login: Pick<Login, 'mount_path'>) => login.mount_path.replace(/^auth\/|\/$/g, '') || 'disabled method'
