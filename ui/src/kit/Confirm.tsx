@@ -4,6 +4,7 @@ import { Button, type Look } from './Button'
 import { Dialog } from './Dialog'
 import { TextField } from './inputs'
 import { Problem } from './Problem'
+import { spaceMark, visible } from './visible'
 
 /**
  * Asks before something that is hard to undo, and passes `run` the permit for it. If `run` fails, the dialog stays open and shows the
@@ -32,6 +33,11 @@ export function Confirm({
   const [problem, setProblem] = useState<unknown>()
   const [word, setWord] = useState('')
   const locked = waits && busy
+
+  // No keyboard has a key for most invisible characters, so their marks are accepted too.
+  const shown = typed && visible(typed)
+  const hint = shown?.includes(spaceMark) && `Type a space for each ${spaceMark}.`
+
   const go = async () => {
     setBusy(true)
     try {
@@ -46,14 +52,14 @@ export function Confirm({
     <Dialog title={title} onClose={onClose} locked={locked} alert>
       <div className="stack">
         <div className="muted">{children}</div>
-        {typed && <TextField label={`Type ${typed} to confirm`} value={word} onChange={setWord} code autoFocus />}
+        {shown && <TextField label={`Type ${shown} to confirm`} hint={hint} value={word} onChange={setWord} code autoFocus />}
         {problem !== undefined && <Problem error={problem} />}
       </div>
       <div className="buttons">
         <Button onPress={onClose} isDisabled={locked} autoFocus={!typed}>
           Cancel
         </Button>
-        <Button look={look} busy={busy} isDisabled={typed !== undefined && word !== typed} onPress={go}>
+        <Button look={look} busy={busy} isDisabled={typed !== undefined && visible(word) !== shown} onPress={go}>
           {action}
         </Button>
       </div>

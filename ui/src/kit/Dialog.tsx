@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react'
 import { Dialog as AriaDialog, Heading, Modal, ModalOverlay } from 'react-aria-components'
 import { Button } from './Button'
+import { Name } from './Name'
 
 /** A window over the page. Escape and the close button end it, unless `locked`. `title` is its heading. */
 export function Dialog({
@@ -31,7 +32,7 @@ export function Dialog({
         <AriaDialog role={alert ? 'alertdialog' : 'dialog'}>
           <div className="spread">
             <Heading slot="title" level={2}>
-              {title}
+              <Name>{title}</Name>
             </Heading>
             {!locked && <Button look="quiet" small icon="close" aria-label="Close" onPress={onClose} />}
           </div>

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { type AccessQuery, explainAccess, type Subject } from '../api/access'
 import { useSession } from '../api/queries'
 import { Badge } from '.'
+import { Name } from './Name'
 import { Loaded, Snippet } from './parts'
 import { RuleList } from './RuleList'
 import { Omissions, Warnings } from './report'
@@ -17,7 +18,10 @@ export function Explanation({ query, subject }: { query: AccessQuery; subject?: 
         <div className="stack break">
           <Warnings of={warnings} />
           <p role="status">
-            <Badge kind={data.allowed ? 'good' : 'warn'}>{data.allowed ? 'Allowed' : 'Denied'}</Badge> {data.capability} <code>{data.path}</code>
+            <Badge kind={data.allowed ? 'good' : 'warn'}>{data.allowed ? 'Allowed' : 'Denied'}</Badge> {data.capability}{' '}
+            <code>
+              <Name>{data.path}</Name>
+            </code>
           </p>
           {[{ message: data.summary, rules: data.rules }, ...data.hints].map(({ message, rules = [] }) => (
             <div className="stack-s" key={message}>

@@ -1,9 +1,11 @@
 import { type ReactNode, useEffect } from 'react'
+import { Name } from './Name'
+import { visible } from './visible'
 
 /** The heading of a page, with what leads back above it and what can be done beside it. */
 export function PageHead({ title, above, children, about }: { title: ReactNode; above?: ReactNode; children?: ReactNode; about?: ReactNode }) {
   useEffect(() => {
-    if (typeof title === 'string') document.title = `${title} · Strongroom`
+    if (typeof title === 'string') document.title = `${visible(title)} · Strongroom`
     return () => {
       document.title = 'Strongroom'
     }
@@ -12,7 +14,9 @@ export function PageHead({ title, above, children, about }: { title: ReactNode; 
     <header className="page-head">
       {above}
       <div className="spread">
-        <h1>{title}</h1>
+        <h1>
+          <Name>{title}</Name>
+        </h1>
         {children && <div className="row">{children}</div>}
       </div>
       {about && <p className="muted">{about}</p>}

@@ -2,8 +2,10 @@ import './PolicyField.css'
 import { useQuery } from '@tanstack/react-query'
 import { type ClipboardEvent, type ComponentProps, type KeyboardEvent, useRef, useState } from 'react'
 import { list } from '../api/client'
+import { foldCase } from '../api/names'
 import { Icon, Note, type TextArea } from '.'
 import { discreet, useField } from './inputs'
+import { Name } from './Name'
 import { namesOf, notChosen, suggest, typedNames } from './policyNames'
 
 type Props = ComponentProps<typeof TextArea> & { value: string; onChange: (value: string) => void }
@@ -113,7 +115,7 @@ export default function PolicyField({ value, onChange, ...props }: Props) {
     else finish()
   }
 
-  const isMissing = (name: string) => !!listed && name !== 'root' && !listed.includes(name.toLowerCase())
+  const isMissing = (name: string) => !!listed && name !== 'root' && !listed.includes(foldCase(name))
   const missing = (expanded ? chips : namesOf(value)).filter(isMissing)
   const chipsId = `${control.id}-chips`
   const listId = `${control.id}-list`
@@ -129,7 +131,7 @@ export default function PolicyField({ value, onChange, ...props }: Props) {
       <div className="input policy-chips">
         {chips.map((name) => (
           <span key={name} className={isMissing(name) ? 'badge warn' : 'badge accent'}>
-            {name}
+            <Name>{name}</Name>
             {!locked && (
               <button type="button" aria-label={`Remove ${name}`} onClick={() => remove(name)}>
                 <Icon name="close" size={12} />
@@ -187,7 +189,7 @@ function Suggestions({ id, names, active, omitted, onPick }: { id: string; names
           aria-selected={i === active}
           onClick={() => onPick(name)}
         >
-          {name}
+          <Name>{name}</Name>
         </button>
       ))}
       {omitted > 0 && (

@@ -1,6 +1,7 @@
 import { Link, type LinkProps } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { useMay, useNamespace } from '../api/queries'
+import { Name } from './Name'
 
 interface Props {
   /** The record's API path. */
@@ -15,7 +16,8 @@ interface Props {
 export function RecordLink({ path, namespace, link, children }: Props) {
   const local = useNamespace() === namespace?.replace(/\/$/, '')
   const mayRead = useMay(local && link ? path : '', 'read')
-  return mayRead ? <Link {...link}>{children}</Link> : <span>{children}</span>
+  const name = <Name>{children}</Name>
+  return mayRead ? <Link {...link}>{name}</Link> : <span>{name}</span>
 }
 
 /** The root policy has no page. */

@@ -1,4 +1,5 @@
 import type { Rule } from '../api/generated'
+import { Name } from './Name'
 import { policyLink, RecordLink } from './RecordLink'
 
 /** Policy rules with their sources. `namespace` is that of their policies, if known. */
@@ -8,7 +9,10 @@ export function RuleList({ rules, namespace }: { rules: Rule[]; namespace: strin
     <ul className="stack-s break">
       {rules.map(({ path, capabilities, policy, line }) => (
         <li key={`${policy} ${line} ${path}`}>
-          <code>{path}</code> [{capabilities.join(', ')}]
+          <code>
+            <Name>{path}</Name>
+          </code>{' '}
+          [{capabilities.join(', ')}]
           {policy && (
             <div className="small muted">
               in{' '}

@@ -3,6 +3,7 @@ import type { Checked, Confirmed } from '../api/permits'
 import { create, type NewRecord, type PathRecord, reread } from '../api/records'
 import { Confirm } from '.'
 import { Cancelled } from './useAct'
+import { visible } from './visible'
 
 export interface Question {
   title: string
@@ -51,7 +52,7 @@ export function useGuard(): [Guard, ReactNode] {
 }
 
 const unchecked = ({ kind, name }: NewRecord): Question => ({
-  title: `Overwrite ${name} if it exists?`,
+  title: `Overwrite ${visible(name)} if it exists?`,
   text: `Your token is not allowed to check whether this name is taken. If the ${kind} already exists, your input overwrites it. This cannot be undone.`,
   action: 'Create or overwrite',
   typed: name,

@@ -1,6 +1,7 @@
 import { type ComponentProps, type ReactNode, use, useId, useState } from 'react'
 import { Button } from './Button'
 import { Icon } from './icons'
+import { visible } from './visible'
 import { Wrong } from './wrong'
 
 interface FieldProps {
@@ -97,7 +98,7 @@ export function Select({ options, ...props }: Props<'select'> & { options: { val
     <select {...attributes}>
       {options.map((o) => (
         <option key={o.value} value={o.value}>
-          {o.label}
+          {visible(o.label)}
         </option>
       ))}
     </select>,

@@ -7,6 +7,7 @@ import { Button, CopyButton, Icon, Loading, Problem } from '.'
 import { focusField, formFields, validate } from './formFields'
 import { type Guard, useGuard } from './guard'
 import { Unsaved } from './leaving'
+import { Name } from './Name'
 import { useAct } from './useAct'
 import { useLinkedTab } from './useLinkedTab'
 import { type FieldError, Wrong, wrongField } from './wrong'
@@ -20,7 +21,9 @@ export function Trail({ steps }: { steps: { label: string; link: LinkProps }[] }
           // biome-ignore lint/suspicious/noArrayIndexKey: it has no other name, and stays in its place
           <li key={i}>
             {i > 0 && <Icon name="right" size={12} />}
-            <Link {...s.link}>{s.label}</Link>
+            <Link {...s.link}>
+              <Name>{s.label}</Name>
+            </Link>
           </li>
         ))}
       </ol>

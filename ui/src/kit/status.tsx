@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react'
 import { Icon, type IconName } from './icons'
+import { Name } from './Name'
 
 export function Note({ kind = 'info', children }: { kind?: 'info' | 'good' | 'warn' | 'bad'; children: ReactNode }) {
   const icon = ({ info: 'info', good: 'check', warn: 'warn', bad: 'warn' } as const)[kind]
@@ -22,7 +23,11 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
 }
 
 export function Badge({ kind, children }: { kind?: 'good' | 'bad' | 'warn' | 'accent'; children: ReactNode }) {
-  return <span className={kind ? `badge ${kind}` : 'badge'}>{children}</span>
+  return (
+    <span className={kind ? `badge ${kind}` : 'badge'}>
+      <Name>{children}</Name>
+    </span>
+  )
 }
 
 export function Loading({ what = 'Loading' }: { what?: string }) {

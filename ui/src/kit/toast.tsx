@@ -1,4 +1,5 @@
 import { useSyncExternalStore } from 'react'
+import { Name } from './Name'
 
 interface Item {
   id: number
@@ -40,7 +41,9 @@ export function Toasts() {
     <div className="toasts" role="status" aria-live="polite">
       {shown.map((i) => (
         <div key={i.id} className={`toast ${i.kind}`}>
-          <span>{i.text}</span>
+          <span>
+            <Name>{i.text}</Name>
+          </span>
           <button type="button" aria-label="Dismiss" onClick={() => change(items.filter((o) => o.id !== i.id))}>
             ×
           </button>

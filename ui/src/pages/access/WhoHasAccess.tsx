@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { type AccessQuery, whoHasAccess } from '../../api/access'
 import type { Grant } from '../../api/generated'
-import { Note } from '../../kit'
+import { Name, Note } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { RuleList } from '../../kit/RuleList'
@@ -20,7 +20,10 @@ export function WhoHasAccess({ query }: { query: AccessQuery }) {
         {({ data, warnings }) => (
           <>
             <p className="muted break" role="status">
-              {data.total.toLocaleString('en')} {data.total === 1 ? 'result' : 'results'} for {data.capability} on <code>{data.path}</code>
+              {data.total.toLocaleString('en')} {data.total === 1 ? 'result' : 'results'} for {data.capability} on{' '}
+              <code>
+                <Name>{data.path}</Name>
+              </code>
             </p>
             {data.open && <Note>This path is accessible without a policy. The list shows only the access that policies grant.</Note>}
             <Warnings of={warnings} />

@@ -1,7 +1,8 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
+import { trimTyped } from '../../api/names'
 import { mounts, useNamespace } from '../../api/queries'
-import { Badge, Button, Check, Empty, Loading, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
+import { Badge, Button, Check, Empty, Loading, Name, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { type AuditRecord, devices, type Filter, lacksDevice, logged, noFilter, type Page, periods, search, since } from './audit'
@@ -90,7 +91,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
           set({
             ...typed,
             exact: filter.exact && typed.path === filter.path,
-            path: logged(typed.path.trim(), mounted?.secret),
+            path: logged(trimTyped(typed.path, filter.path), mounted?.secret),
             from: span === 'own' || !span ? filter.from : since(Number(span)),
           })
           void found.refetch()
@@ -224,7 +225,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
                 cell: (r) => (
                   <button type="button" className="link mono" onClick={() => setOpen(r)}>
                     {r.request.namespace?.path}
-                    {r.request.path}
+                    <Name>{r.request.path}</Name>
                   </button>
                 ),
               },

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link, useParams } from '@tanstack/react-router'
 import { isForbidden } from '../../api/errors'
 import { useMay, useNamespace } from '../../api/queries'
-import { Badge, capital, counted, Empty, Icon, Loading, Note, PageHead, Problem } from '../../kit'
+import { Badge, capital, counted, Empty, Icon, Loading, Name, Note, PageHead, Problem } from '../../kit'
 import { Card, Facts, Tabs, Trail } from '../../kit/parts'
 import { FilteredTable } from '../lists/FilteredTable'
 import { summaryColumns } from '../lists/summaryColumns'
@@ -99,7 +99,7 @@ function List({ at, type, items }: { at: string; type: string; items: Items }) {
   if (!data) return <Loading />
   const link = ({ name }: { name: string }) => (
     <Link className="break" to="/auth/$mount/$of/edit/$name" params={{ mount: at, of: items.path, name }}>
-      {name}
+      <Name>{name}</Name>
     </Link>
   )
   return (

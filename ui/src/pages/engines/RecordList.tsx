@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { isForbidden } from '../../api/errors'
 import { mounts } from '../../api/queries'
-import { type Column, Empty, Icon, Loading, Problem } from '../../kit'
+import { type Column, Empty, Icon, Loading, Name, Problem } from '../../kit'
 import { Card } from '../../kit/parts'
 import { FilteredTable } from '../lists/FilteredTable'
 import { summaryColumns } from '../lists/summaryColumns'
@@ -52,7 +52,7 @@ export function RecordTable<Row extends Named>({
   )
   const link = ({ name }: Row) => (
     <Link className="break" {...page(name)}>
-      {name}
+      <Name>{name}</Name>
     </Link>
   )
   const empty = (

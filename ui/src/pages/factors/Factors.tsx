@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { remove } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Confirm, Empty, PageHead, Table } from '../../kit'
+import { Badge, Button, Confirm, Empty, Name, PageHead, Table } from '../../kit'
 import { Loaded, Tabs } from '../../kit/parts'
 import { EntityName } from '../identity/EntityName'
 import { EnforcementForm } from './EnforcementForm'
@@ -154,10 +154,12 @@ function List<T>({
                 cell: (it) =>
                   may ? (
                     <button type="button" className="link break" onClick={() => edit(it)}>
-                      {name(it)}
+                      <Name>{name(it)}</Name>
                     </button>
                   ) : (
-                    <span className="break">{name(it)}</span>
+                    <span className="break">
+                      <Name>{name(it)}</Name>
+                    </span>
                   ),
               },
               ...columns,

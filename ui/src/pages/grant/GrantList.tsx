@@ -2,7 +2,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { reportOptions } from '../../api/access'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Confirm, capital, Icon, Note } from '../../kit'
+import { Badge, Button, Confirm, capital, Icon, Name, Note } from '../../kit'
 import { Loaded } from '../../kit/parts'
 import { whoMay } from './effect'
 import { findGrants, type Grant, type Grantee, type GrantPolicy, granteePath, removeAccess } from './grants'
@@ -87,7 +87,9 @@ function GrantRow({ grantee, policy, onRemove }: Grant & { onRemove: () => void 
   return (
     <li>
       <Icon name={grantee.of === 'group' ? 'people' : 'user'} />
-      <span className="grow break">{grantee.label}</span>
+      <span className="grow break">
+        <Name>{grantee.label}</Name>
+      </span>
       {policy.modified ? <Badge kind="warn">Modified policy</Badge> : <Badge>{capital(policy.level)}</Badge>}
       {mayRemove && <Button look="quiet" small icon="trash" aria-label={`Remove access for ${grantee.label}`} onPress={onRemove} />}
     </li>

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react'
 import { read } from '../../api/client'
 import { limited } from '../../api/limit'
 import { useMay } from '../../api/queries'
+import { Name } from '../../kit'
 import { isGenerated, labelOf } from './labels'
 
 /** The label of an entity in the current namespace, by ID or stored name. It shows `children` if the entity cannot be read. */
@@ -17,5 +18,5 @@ export function EntityName({ id, name, children }: { id?: string; name?: string;
     refetchOnWindowFocus: false,
     retry: false,
   })
-  return mayRead && data && !isGenerated(data) ? data : children
+  return mayRead && data && !isGenerated(data) ? <Name>{data}</Name> : children
 }

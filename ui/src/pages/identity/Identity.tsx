@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { write } from '../../api/client'
 import { useMay } from '../../api/queries'
 import { NameTaken } from '../../api/records'
-import { Button, counted, Dialog, Empty, PageHead, Select, TextField } from '../../kit'
+import { Button, counted, Dialog, Empty, Name, PageHead, Select, TextField } from '../../kit'
 import { ActForm, Card, Loaded, Tabs } from '../../kit/parts'
 import { FilteredTable } from '../lists/FilteredTable'
 import { Tags } from '../lists/Tags'
@@ -66,7 +66,7 @@ function List({ of }: { of: Of }) {
                 head: 'Name',
                 cell: (r) => (
                   <Link className="break" to={`/identity/${of}/$id`} params={{ id: r.id }}>
-                    {r.label}
+                    <Name>{r.label}</Name>
                   </Link>
                 ),
               },

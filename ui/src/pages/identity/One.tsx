@@ -6,7 +6,7 @@ import { isMissing } from '../../api/errors'
 import type { SysAliasInfo } from '../../api/generated'
 import { mounts, useMay } from '../../api/queries'
 import { reread } from '../../api/records'
-import { Badge, Button, Check, Confirm, Dialog, Empty, Note, PageHead, Select, Table, TextArea, TextField, toast } from '../../kit'
+import { Badge, Button, Check, Confirm, Dialog, Empty, Name, Note, PageHead, Select, Table, TextArea, TextField, toast } from '../../kit'
 import { differing } from '../../kit/fields'
 import PolicyField from '../../kit/PolicyField'
 import { ActForm, Card, Facts, Loaded, Trail } from '../../kit/parts'
@@ -274,7 +274,14 @@ function EntityAliases({ it, may, onDone }: { it: Entity; may: boolean; onDone: 
         id={(a) => a.id}
         empty={<p className="card-body muted">No aliases yet.</p>}
         columns={[
-          { head: 'Name', cell: (a) => <span className="break">{a.name}</span> },
+          {
+            head: 'Name',
+            cell: (a) => (
+              <span className="break">
+                <Name>{a.name}</Name>
+              </span>
+            ),
+          },
           { head: 'Auth method', cell: (a) => <code>{a.mount_path}</code> },
           { head: 'Type', cell: (a) => a.mount_type },
           { head: 'Metadata', cell: (a) => <span className="muted break">{lines(a.custom_metadata ?? null).replaceAll('\n', ', ')}</span> },

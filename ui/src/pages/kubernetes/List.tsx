@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Mount } from '../../api/queries'
-import { Badge, Table } from '../../kit'
+import { Badge, Name, Table } from '../../kit'
 import { When } from '../../kit/When'
 import type { Consumer } from './consumers'
 import { linkOf } from './link'
@@ -21,10 +21,12 @@ export function List({ label, rows, mounts, empty }: { label: string; rows: Cons
           <li key={p}>
             {link ? (
               <Link className="break mono" {...link}>
-                {p}
+                <Name>{p}</Name>
               </Link>
             ) : (
-              <code className="break">{p}</code>
+              <code className="break">
+                <Name>{p}</Name>
+              </code>
             )}
           </li>
         )

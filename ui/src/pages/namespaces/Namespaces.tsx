@@ -5,7 +5,7 @@ import { read, remove, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { useMay, useNamespace } from '../../api/queries'
 import { session } from '../../api/session'
-import { Button, Confirm, Dialog, Empty, Loading, PageHead, Problem, Table, TextArea, TextField, toast } from '../../kit'
+import { Button, Confirm, Dialog, Empty, Loading, Name, PageHead, Problem, Table, TextArea, TextField, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
 import { Warnings } from '../../kit/report'
 import { lines, pairs } from '../identity/identity'
@@ -82,7 +82,7 @@ export default function Namespaces() {
                 head: 'Name',
                 cell: (n) => (
                   <button type="button" className="link" onClick={() => enter((here ? `${here}/` : '') + n.name)}>
-                    {n.name}/
+                    <Name>{`${n.name}/`}</Name>
                   </button>
                 ),
               },

@@ -4,7 +4,7 @@ import { lazy, Suspense, useMemo, useState } from 'react'
 import { list, read, remove, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { useMay } from '../../api/queries'
-import { Button, Confirm, CopyButton, Empty, Icon, Loading, Note, PageHead, Problem, Table, TextField, toast } from '../../kit'
+import { Button, Confirm, CopyButton, Empty, Icon, Loading, Name, Note, PageHead, Problem, Table, TextField, toast } from '../../kit'
 import { ActForm, Card, Loaded, Trail } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 
@@ -44,7 +44,7 @@ export function PasswordList() {
                 head: 'Name',
                 cell: (n) => (
                   <Link className="break" to="/policies/passwords/edit/$name" params={{ name: n }}>
-                    {n}
+                    <Name>{n}</Name>
                   </Link>
                 ),
               },
@@ -80,12 +80,13 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const { data: hcl } = useQuery({ queryKey: ['hcl'], queryFn: () => import('../../kit/hcl'), staleTime: Infinity })
-  const [name, setName] = useState(old ?? '')
+  const [typed, setName] = useState('')
+  const name = old ?? typed.trim()
   const [text, setText] = useState(before)
   const [base, setBase] = useState(before)
   const [deleting, setDeleting] = useState(false)
   const extensions = useMemo(() => hcl && [hcl.hcl], [hcl])
-  const may = useMay(`${path}/${old ?? (name.trim() || 'new')}`, 'update')
+  const may = useMay(`${path}/${name || 'new'}`, 'update')
   const mayDelete = useMay(old ? `${path}/${old}` : '', 'delete')
   return (
     <div>
@@ -101,18 +102,18 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
           action={old ? 'Save' : 'Create'}
           label="Password policy"
           unsaved={text !== base || (!old && !!name)}
-          disabled={!may || !name.trim() || (!!old && text === base)}
+          disabled={!may || !name || (!!old && text === base)}
           onSubmit={async (guard) => {
-            await guard.save({ kind: 'password policy', under: `${path}/`, name: name.trim(), isNew: !old }, (checked) =>
-              write(`${path}/${name.trim()}`, { policy: text }, checked),
+            await guard.save({ kind: 'password policy', under: `${path}/`, name, isNew: !old }, (checked) =>
+              write(`${path}/${name}`, { policy: text }, checked),
             )
             setBase(text)
             await client.invalidateQueries({ queryKey: ['password-policies'] })
-            toast(`${name.trim()} saved.`)
-            if (!old) void navigate({ to: '/policies/passwords/edit/$name', params: { name: name.trim() }, ignoreBlocker: true })
+            toast(`${name} saved.`)
+            if (!old) void navigate({ to: '/policies/passwords/edit/$name', params: { name }, ignoreBlocker: true })
           }}
         >
-          {!old && <TextField label="Name" field="name" value={name} onChange={setName} required code autoFocus />}
+          {!old && <TextField label="Name" field="name" value={typed} onChange={setName} required code autoFocus />}
           {extensions ? (
             <Suspense fallback={<Loading what="Loading the editor" />}>
               <Editor label="Text of the password policy" value={text} onChange={setText} extensions={extensions} readOnly={!may} />

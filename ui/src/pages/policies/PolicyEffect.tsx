@@ -1,5 +1,5 @@
 import type { Change, DryRun, Effect, RuleChange } from '../../api/generated'
-import { Badge } from '../../kit'
+import { Badge, Name } from '../../kit'
 import { ReportRows } from '../../kit/ReportRows'
 import { Conditions } from '../access/Conditions'
 import { HolderName } from '../access/HolderName'
@@ -10,7 +10,16 @@ export function PolicyEffect({ report }: { report: DryRun }) {
     <>
       <h3>Changed rules</h3>
       {report.rules.length === 0 && <p className="muted">No rules are changed.</p>}
-      <ReportRows label="Changed rules" rows={report.rules} name={(rule) => <code>{rule.path}</code>} details={describeRule} />
+      <ReportRows
+        label="Changed rules"
+        rows={report.rules}
+        name={(rule) => (
+          <code>
+            <Name>{rule.path}</Name>
+          </code>
+        )}
+        details={describeRule}
+      />
       <h3>Access to existing KV secrets</h3>
       {report.total === 0 && (
         <p className="muted">{report.incomplete ? 'The check did not finish.' : 'Nobody gains or loses access, within the limits of this report.'}</p>

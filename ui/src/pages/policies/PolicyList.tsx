@@ -1,5 +1,6 @@
 import './PolicyList.css'
 import { Link } from '@tanstack/react-router'
+import { Name } from '../../kit'
 import { FilteredTable } from '../lists/FilteredTable'
 import { PolicyPaths } from './PolicyPaths'
 import { UsageLimits, UsageStatus, UsageSummary, useUsage } from './UsedBy'
@@ -35,7 +36,7 @@ function PolicyName({ name }: { name: string }) {
 
   return (
     <Link className="break" to="/policies/edit/$name" params={{ name }}>
-      {name}
+      <Name>{name}</Name>
     </Link>
   )
 }

@@ -4,7 +4,7 @@ import { read } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import { limited } from '../../api/limit'
 import { allows, capabilities } from '../../api/queries'
-import { Badge, counted } from '../../kit'
+import { Badge, counted, Name } from '../../kit'
 import { denies, type PathSummary, summarizePaths } from './pathSummary'
 
 const maxShown = 3
@@ -33,7 +33,10 @@ export function PolicyPaths({ name }: { name: string }) {
     <div className="break">
       {paths.slice(0, maxShown).map((rule) => (
         <div key={rule.path}>
-          <code>{rule.path}</code> <Effect rule={rule} />
+          <code>
+            <Name>{rule.path}</Name>
+          </code>{' '}
+          <Effect rule={rule} />
         </div>
       ))}
       {paths.length > maxShown && <div className="small muted">and {counted(paths.length - maxShown, 'more path')}</div>}

@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import { write } from '../../api/client'
 import { type Capability, useMay } from '../../api/queries'
-import { Badge, SecretField, Select, Table, TextArea, TextField } from '../../kit'
+import { Badge, Name, SecretField, Select, Table, TextArea, TextField } from '../../kit'
 import { ActForm } from '../../kit/parts'
 
 type Whose = 'self' | 'accessor' | 'token'
@@ -19,7 +19,7 @@ export function Tester({ accessor: given }: { accessor?: string }) {
   const mayToken = useMay(at.token, 'update')
   const paths = text
     .split('\n')
-    .map((p) => p.trim().replace(/^\/?(v1\/)?/, ''))
+    .map((p) => p.trimStart().replace(/^\/?(v1\/)?/, ''))
     .filter(Boolean)
   const ask = async () => {
     const who = whose === 'token' ? { token: token.trim() } : whose === 'accessor' ? { accessor: accessor.trim() } : {}
@@ -66,7 +66,14 @@ export function Tester({ accessor: given }: { accessor?: string }) {
           rows={answer}
           id={([p]) => p}
           columns={[
-            { head: 'Path', cell: ([p]) => <code className="break">{p}</code> },
+            {
+              head: 'Path',
+              cell: ([p]) => (
+                <code className="break">
+                  <Name>{p}</Name>
+                </code>
+              ),
+            },
             {
               head: 'Capabilities',
               cell: ([, c]) => (

@@ -4,7 +4,7 @@ import { list, read, remove, write } from '../../api/client'
 import type { SysLeaseCount, SysRateLimit } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
-import { Button, Confirm, Dialog, Empty, Loading, PageHead, Select, Table, TextField, toast } from '../../kit'
+import { Button, Confirm, Dialog, Empty, Loading, Name, PageHead, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Loaded, seconds, Tabs } from '../../kit/parts'
 import { Fields, SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
@@ -96,10 +96,12 @@ function List({ kind }: { kind: Kind }) {
                 cell: (q) =>
                   may ? (
                     <button type="button" className="link" onClick={() => edit(q)}>
-                      {q.name}
+                      <Name>{q.name}</Name>
                     </button>
                   ) : (
-                    <span className="break">{q.name}</span>
+                    <span className="break">
+                      <Name>{q.name}</Name>
+                    </span>
                   ),
               },
               {
@@ -142,7 +144,8 @@ function List({ kind }: { kind: Kind }) {
 
 function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onClose: () => void; onDone: () => Promise<void> }) {
   const described = useRequestSchema(`/sys/quotas/${kind}/{name}`)
-  const [name, setName] = useState(quota?.name ?? '')
+  const [typed, setName] = useState('')
+  const name = quota?.name ?? typed.trim()
   const [groupBy, setGroupBy] = useState(quota?.group_by ?? 'ip')
   const edits = useEdits()
   const had = (quota ?? {}) as unknown as Record<string, unknown>
@@ -153,21 +156,21 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
           <ActForm
             action="Save"
             cancel={onClose}
-            disabled={!name.trim()}
+            disabled={!name}
             onSubmit={async (guard) => {
               const form = edits.of(schema, had)
               const grouping = kind === 'rate-limit' && groupBy !== quota?.group_by && { group_by: groupBy }
               // Earlier releases reset inheritable if a write omits it.
               const body = { ...(quota ? { inheritable: quota.inheritable, ...form.changes() } : form.all(texts[kind].fields)), ...grouping }
-              await guard.save({ kind: texts[kind].one, under: `sys/quotas/${kind}/`, name: name.trim(), isNew: !quota }, (checked) =>
-                write(`sys/quotas/${kind}/${name.trim()}`, body, checked),
+              await guard.save({ kind: texts[kind].one, under: `sys/quotas/${kind}/`, name, isNew: !quota }, (checked) =>
+                write(`sys/quotas/${kind}/${name}`, body, checked),
               )
               await onDone()
-              toast(`${name.trim()} saved.`)
+              toast(`${name} saved.`)
               onClose()
             }}
           >
-            {!quota && <TextField label="Name" field="name" value={name} onChange={setName} code autoFocus required />}
+            {!quota && <TextField label="Name" field="name" value={typed} onChange={setName} code autoFocus required />}
             <Fields
               {...edits.of(schema, had).props}
               first={texts[kind].fields.slice(0, texts[kind].shown)}

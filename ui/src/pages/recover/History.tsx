@@ -2,7 +2,7 @@ import '../secrets/secrets.css'
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 import { allows, capabilities } from '../../api/queries'
-import { Badge, Button, Confirm, counted, Dialog, Note, Problem, Table } from '../../kit'
+import { Badge, Button, Confirm, counted, Dialog, Name, Note, Problem, Table } from '../../kit'
 import { bytes } from '../../kit/parts'
 import { exactTime, When } from '../../kit/When'
 import { at, type Data, same, secret } from '../secrets/kv'
@@ -61,7 +61,9 @@ function Controls({ scan, target: { kv, path, version } }: { scan: ReturnType<ty
         {scan.done === 0 && !scan.running
           ? 'See which snapshots have a different value of '
           : `Checked ${scan.done - failed} of ${counted(scan.snapshots.length, 'snapshot')} for `}
-        <code className="break">{kv.mount + path}</code>
+        <code className="break">
+          <Name>{kv.mount + path}</Name>
+        </code>
         {kv.v2 && (version ? ` (version ${version})` : ' (its newest version in each)')}.
       </p>
       {scan.running ? (

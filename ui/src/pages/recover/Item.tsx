@@ -9,6 +9,7 @@ import { Button, Check, Empty, Note, PageHead, Problem, Select, warn } from '../
 import { useGuard } from '../../kit/guard'
 import { Card, Loaded, Snippet } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
+import { visible } from '../../kit/visible'
 import { When } from '../../kit/When'
 import { Diff } from '../secrets/Diff'
 import { at, type Data, type Secret } from '../secrets/kv'
@@ -42,7 +43,7 @@ function Shown({ onRecovered, ...place }: Props) {
   const name = path.split('/').at(-1) ?? path
   return (
     <>
-      <PageHead above={<Above mount={source.mount} path={path} />} title={`${name} in the snapshot`}>
+      <PageHead above={<Above mount={source.mount} path={path} />} title={`${visible(name)} in the snapshot`}>
         {metadata && versions.length > 1 && (
           <Select
             label="Version in the snapshot"

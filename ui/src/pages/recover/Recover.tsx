@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { Activity, useRef } from 'react'
 import { allows, capabilities, mounts } from '../../api/queries'
-import { Empty, Loading, Note, PageHead, Table } from '../../kit'
+import { Empty, Loading, Name, Note, PageHead, Table } from '../../kit'
 import { Card, Facts, Loaded } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { at } from '../secrets/kv'
@@ -87,7 +87,7 @@ function Sources({ all }: { all: Source[] }) {
               head: 'Path',
               cell: (s) => (
                 <Link className="break" to="/recover/$mount/list/$" params={{ mount: s.mount, _splat: '' }}>
-                  {s.mount}
+                  <Name>{s.mount}</Name>
                 </Link>
               ),
             },

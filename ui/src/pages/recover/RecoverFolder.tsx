@@ -1,7 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useEffect, useRef, useState } from 'react'
-import { Button, CopyButton, counted, Note, Problem } from '../../kit'
+import { Button, CopyButton, counted, Name, Note, Problem } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { Unsaved } from '../../kit/leaving'
 import { useAct } from '../../kit/useAct'
@@ -137,7 +137,9 @@ function Lines({ label, lines }: { label: string; lines: string[] }) {
   return (
     <ul className="path-list mono" aria-label={label} tabIndex={0}>
       {lines.slice(0, shownLines).map((line) => (
-        <li key={line}>{line}</li>
+        <li key={line}>
+          <Name>{line}</Name>
+        </li>
       ))}
       {lines.length > shownLines && (
         <li>

@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
 import type { Confirmed } from '../../api/permits'
 import { allows, type Capability, capabilities } from '../../api/queries'
-import { Button, Confirm, CopyButton, counted, toast } from '../../kit'
+import { Button, Confirm, CopyButton, counted, Name, toast } from '../../kit'
 import { at, type Kv, removeAll, removeLatest } from './kv'
 import type { Selection } from './selection'
 import { TransferFolder } from './TransferFolder'
@@ -88,7 +88,9 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
         <p>Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'To undelete a version, open its secret’s Versions tab.'}</p>
         <ul className="break mono small">
           {names.slice(0, listed).map((name) => (
-            <li key={name}>{kv.mount + folder + name}</li>
+            <li key={name}>
+              <Name>{kv.mount + folder + name}</Name>
+            </li>
           ))}
           {names.length > listed && <li>and {(names.length - listed).toLocaleString('en')} more</li>}
         </ul>

@@ -1,5 +1,5 @@
 import { useState } from 'react'
-import { Button, Check, Dialog, Note, Problem } from '../../kit'
+import { Button, Check, Dialog, Name, Note, Problem } from '../../kit'
 import { asText, type Data } from './kv'
 import { type Merged, merge, resolve, type Side } from './merge'
 
@@ -55,7 +55,9 @@ export function Conflict({
           <tbody>
             {rows.map((r) => (
               <tr key={r.key}>
-                <td className="name">{r.key}</td>
+                <td className="name">
+                  <Name>{r.key}</Name>
+                </td>
                 <td>{text(r.inBase, r.base)}</td>
                 {(['theirs', 'mine'] as const).map((side) => (
                   <td key={side} className={r.side === side ? 'add' : ''}>

@@ -1,6 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { Fragment } from 'react'
-import { Icon } from '../../kit'
+import { Icon, Name } from '../../kit'
 
 /** The way from all engines down to the folder that a path is in; with `self`, the path itself as a link too; with `inside`, the path is a folder that the page is in. */
 export function Crumbs({ mount, path, self, inside }: { mount: string; path: string; self?: boolean; inside?: boolean }) {
@@ -17,7 +17,7 @@ export function Crumbs({ mount, path, self, inside }: { mount: string; path: str
           <li>
             <Icon name="right" size={12} />
             <Link to="/secrets/$mount/list/$" params={{ mount, _splat: '' }}>
-              {mount}
+              <Name>{mount}</Name>
             </Link>
           </li>
         )}
@@ -27,7 +27,7 @@ export function Crumbs({ mount, path, self, inside }: { mount: string; path: str
             <li>
               <Icon name="right" size={12} />
               <Link to="/secrets/$mount/list/$" params={{ mount, _splat: `${folders.slice(0, i + 1).join('/')}/` }}>
-                {f}
+                <Name>{f}</Name>
               </Link>
             </li>
           </Fragment>
@@ -36,7 +36,7 @@ export function Crumbs({ mount, path, self, inside }: { mount: string; path: str
           <li>
             <Icon name="right" size={12} />
             <Link to="/secrets/$mount/show/$" params={{ mount, _splat: path }}>
-              {name}
+              <Name>{name}</Name>
             </Link>
           </li>
         )}

@@ -1,3 +1,4 @@
+import { Name } from '../../kit'
 import { asText, type Data } from './kv'
 import { changes } from './merge'
 
@@ -19,7 +20,9 @@ export function Diff({ from, to, fromName, toName, reveal }: { from: Data; to: D
         <tbody>
           {rows.map((r) => (
             <tr key={r.key}>
-              <td className="name">{r.key}</td>
+              <td className="name">
+                <Name>{r.key}</Name>
+              </td>
               <td className={r.kind === 'added' ? 'none' : 'cut'}>{r.kind === 'added' ? '—' : show(r.from)}</td>
               <td className={r.kind === 'removed' ? 'none' : 'add'}>{r.kind === 'removed' ? 'removed' : show(r.to)}</td>
             </tr>

@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { lazy, Suspense, useState } from 'react'
 import { remove } from '../../api/client'
 import { mounts, mountsChanged, useMay } from '../../api/queries'
-import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
+import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Name, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
 import { useMayListStale } from '../stale/stale'
 import './secrets.css'
@@ -80,7 +80,7 @@ export default function Engines() {
                 cell: (r) => (
                   <Link className="engine-name" to="/secrets/$mount/list/$" params={{ mount: r.path, _splat: '' }}>
                     <Icon name={r.type === 'kv' ? 'key' : 'lock'} />
-                    {r.path}
+                    <Name>{r.path}</Name>
                   </Link>
                 ),
               },

@@ -1,7 +1,8 @@
 import { Link } from '@tanstack/react-router'
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { type KeyboardEvent, useEffect, useMemo, useRef, useSyncExternalStore } from 'react'
-import { counted, Icon } from '../../kit'
+import { counted, Icon, Name } from '../../kit'
+import { visible } from '../../kit/visible'
 import { KeyDetails } from './KeyDetails'
 import type { Kv } from './kv'
 import type { Selection } from './selection'
@@ -93,7 +94,9 @@ function Row({ mount, folder, name, live, scrolling }: { mount: string; folder: 
   const link = (
     <Link to={`${live ? '/secrets' : '/recover'}/$mount/${isFolder ? 'list' : 'show'}/$`} params={{ mount, _splat: folder + name }} preload={false}>
       <Icon name={isFolder ? 'folder' : 'key'} />
-      <span>{name}</span>
+      <span>
+        <Name>{name}</Name>
+      </span>
     </Link>
   )
   if (!live) return link
@@ -108,7 +111,12 @@ function Row({ mount, folder, name, live, scrolling }: { mount: string; folder: 
   return (
     <>
       <label className="key-check">
-        <input type="checkbox" aria-label={`Select ${name}`} checked={selection.names.has(name)} onChange={(e) => selection.set([name], e.target.checked)} />
+        <input
+          type="checkbox"
+          aria-label={`Select ${visible(name)}`}
+          checked={selection.names.has(name)}
+          onChange={(e) => selection.set([name], e.target.checked)}
+        />
       </label>
       {link}
       {kv.v2 && <KeyDetails kv={kv} path={folder + name} paused={scrolling} />}

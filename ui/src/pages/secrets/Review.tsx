@@ -1,6 +1,6 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
-import { Button, Check, Dialog, Problem } from '../../kit'
+import { Button, Check, Dialog, Name, Problem } from '../../kit'
 import { Diff } from './Diff'
 import type { Data, Kv } from './kv'
 import type { Seen } from './saving'
@@ -26,7 +26,7 @@ export function Review({
   return (
     <Dialog title={isNew ? 'Create this secret' : 'Save a new version'} onClose={onClose} wide>
       <p className="muted break">
-        {at}
+        <Name>{at}</Name>
         {!isNew && `, based on version ${start.version}`}
       </p>
       <Diff from={start.data} to={data} fromName={isNew ? 'Before' : `Version ${start.version}`} toName="After" reveal={reveal} />
@@ -52,8 +52,7 @@ export function Taken({ kv, path, onClose }: { kv: Kv; path: string; onClose: ()
       <p>
         There is already a secret at{' '}
         <span className="code break">
-          {kv.mount}
-          {path}
+          <Name>{kv.mount + path}</Name>
         </span>
         . That secret was not changed, and your input is still in the form.
       </p>

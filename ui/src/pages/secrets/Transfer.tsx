@@ -1,11 +1,13 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
+import { trimTyped } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { Dialog, Segments, TextField, toast } from '../../kit'
 import type { Guard } from '../../kit/guard'
 import { ActForm } from '../../kit/parts'
-import { at, type Kv } from './kv'
+import { visible } from '../../kit/visible'
+import { at, isBadPath, type Kv } from './kv'
 import { copySecret, moveQuestion, moveSecret } from './transfer'
 
 /** Copies a secret to another path of its engine, or moves it there. */
@@ -15,24 +17,18 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
   const [to, setTo] = useState(path)
   const [what, setWhat] = useState<'copy' | 'move'>('copy')
   const mayMove = useMay(at.metadata(kv, path), 'delete')
+  const target = trimTyped(to, path)
   const run = async (guard: Guard) => {
-    const target = to.trim()
     if (what === 'copy') await copySecret(kv, path, target)
     else await moveSecret(kv, path, target, await guard.confirm(moveQuestion(path, target)))
     await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-    toast(`${path} ${what === 'copy' ? 'copied' : 'moved'} to ${target}.`)
+    toast(`${visible(path)} ${what === 'copy' ? 'copied' : 'moved'} to ${target}.`)
     onClose()
     void navigate({ to: '/secrets/$mount/show/$', params: { mount: kv.mount, _splat: target } })
   }
   return (
     <Dialog title="Copy or move" onClose={onClose}>
-      <ActForm
-        action={what === 'copy' ? 'Copy' : 'Move'}
-        label="copy or move"
-        cancel={onClose}
-        disabled={!to.trim() || to.trim() === path || /\/$|^\/|\/\//.test(to.trim())}
-        onSubmit={run}
-      >
+      <ActForm action={what === 'copy' ? 'Copy' : 'Move'} label="copy or move" cancel={onClose} disabled={target === path || isBadPath(target)} onSubmit={run}>
         {mayMove && (
           <Segments
             label="What to do"

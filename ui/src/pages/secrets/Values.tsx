@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
-import { Button, CopyButton, Segments } from '../../kit'
+import { Button, CopyButton, Name, Segments } from '../../kit'
 import { Download } from './Download'
 import { asText, type Data } from './data'
 
@@ -88,7 +88,9 @@ function Row({ name, text, shown, onToggle, onEdit, editing }: RowProps) {
   if (isEditing) {
     return (
       <div>
-        <dt>{name}</dt>
+        <dt>
+          <Name>{name}</Name>
+        </dt>
         <dd>{editing.editor}</dd>
       </div>
     )
@@ -96,7 +98,9 @@ function Row({ name, text, shown, onToggle, onEdit, editing }: RowProps) {
 
   return (
     <div>
-      <dt>{name}</dt>
+      <dt>
+        <Name>{name}</Name>
+      </dt>
       <dd>
         {shown ? (
           <pre className="value">{text || <span className="muted">empty</span>}</pre>

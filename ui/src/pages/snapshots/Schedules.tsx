@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, write } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Confirm, Empty, Icon, Note } from '../../kit'
+import { Badge, Button, Confirm, Empty, Icon, Name, Note } from '../../kit'
 import { Card, Facts, Loaded, seconds } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { useMaySeeSnapshot } from '../recover/snapshot'
@@ -80,7 +80,9 @@ function One({ name, plan, status }: Schedule) {
     <section className="card-body schedule" aria-label={`Schedule ${name}`}>
       <div className="spread">
         <div className="row">
-          <h3 className="break">{name}</h3>
+          <h3 className="break">
+            <Name>{name}</Name>
+          </h3>
           <Health status={status} />
         </div>
         <div className="row">

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { Badge } from '../../kit'
+import { Badge, Name } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { RaiseLimit, Reload, Warnings } from '../../kit/report'
@@ -38,7 +38,7 @@ export function StaleSecrets({ filter }: { filter: StaleFilter }) {
 // The Data tab would read the secret, and so remove an unread one from this list.
 const secretLink = ({ mount, name, path }: StaleSecret) => (
   <Link to="/secrets/$mount/show/$" params={{ mount, _splat: name }} search={{ tab: 'metadata' }}>
-    {path}
+    <Name>{path}</Name>
   </Link>
 )
 

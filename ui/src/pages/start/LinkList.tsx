@@ -1,5 +1,5 @@
 import { Link, type LinkProps } from '@tanstack/react-router'
-import { Icon, type IconName } from '../../kit'
+import { Icon, type IconName, Name } from '../../kit'
 
 export interface LinkRow {
   icon: IconName
@@ -13,14 +13,19 @@ export function LinkList({ title, rows, look = 'plain' }: { title: string; rows:
   if (rows.length === 0) return null
   return (
     <section className={`link-list ${look}`} aria-label={title}>
-      <h2>{title}</h2>
+      <h2>
+        <Name>{title}</Name>
+      </h2>
       <ul>
         {rows.map(({ icon, title, detail, link }) => (
           <li key={title}>
             <Link {...link}>
               <Icon name={icon} />
               <span className="grow">
-                <strong>{title}</strong> {detail && <span className="small muted">{detail}</span>}
+                <strong>
+                  <Name>{title}</Name>
+                </strong>{' '}
+                {detail && <span className="small muted">{detail}</span>}
               </span>
               <Icon name="right" size={14} />
             </Link>

@@ -1,5 +1,5 @@
 import { Link } from '@tanstack/react-router'
-import { capital, Icon, type IconName } from '../../kit'
+import { capital, Icon, type IconName, Name } from '../../kit'
 import { itemLink, type UsableItem } from './usable'
 import './usable.css'
 
@@ -22,7 +22,10 @@ export function UsableList({ items }: { items: UsableItem[] }) {
           <Link {...itemLink(item)}>
             <Icon name={icon(item)} />
             <span className="grow">
-              <strong className="break">{label(item)}</strong> <span className="small muted">{capital(item.actions.join(', '))}</span>
+              <strong className="break">
+                <Name>{label(item)}</Name>
+              </strong>{' '}
+              <span className="small muted">{capital(item.actions.join(', '))}</span>
             </span>
             <Icon name="right" size={14} />
           </Link>

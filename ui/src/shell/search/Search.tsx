@@ -1,7 +1,7 @@
 import { Link, useNavigate } from '@tanstack/react-router'
 import { type KeyboardEvent, useEffect, useRef, useState } from 'react'
 import { explain } from '../../api/errors'
-import { Icon } from '../../kit'
+import { Icon, Name } from '../../kit'
 import { discreet } from '../../kit/inputs'
 import { useResults } from './results'
 import './search.css'
@@ -83,7 +83,10 @@ function Results({ found, selected, onOpen }: { found: Found; selected: number; 
       <div ref={list} id={listId} role="listbox" aria-label="Results" tabIndex={-1} hidden={found.results.length === 0}>
         {found.results.map((r, i) => (
           <Link {...r.link} key={`${r.kind} ${r.text}`} id={optionId(i + 1)} role="option" aria-selected={i + 1 === selected} tabIndex={-1} onClick={onOpen}>
-            <span className="break">{r.text}</span> <span className="small muted nowrap">{r.kind}</span>
+            <span className="break">
+              <Name>{r.text}</Name>
+            </span>{' '}
+            <span className="small muted nowrap">{r.kind}</span>
           </Link>
         ))}
       </div>

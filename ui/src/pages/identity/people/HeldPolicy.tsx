@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { read } from '../../../api/client'
 import { limited } from '../../../api/limit'
 import { mounts, useMay, useNamespace } from '../../../api/queries'
-import { capital } from '../../../kit'
+import { capital, Name } from '../../../kit'
 import { policyLink, RecordLink } from '../../../kit/RecordLink'
 import { levels } from '../../grant/policy'
 import { grantOf } from './grantOf'
@@ -24,7 +24,10 @@ export function HeldPolicy({ name }: { name: string }) {
     <div className="break">
       {grant && (
         <div>
-          {capital(grant.level)} of <code>{grant.path}</code>
+          {capital(grant.level)} of{' '}
+          <code>
+            <Name>{grant.path}</Name>
+          </code>
         </div>
       )}
       <span className={grant && 'small muted'}>

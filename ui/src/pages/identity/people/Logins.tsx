@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { MfaapiEnforcementInfo, MfaapiMethodInfo } from '../../../api/generated'
 import { useMay, useNamespace } from '../../../api/queries'
-import { Badge, Button, Confirm, Table } from '../../../kit'
+import { Badge, Button, Confirm, Name, Table } from '../../../kit'
 import { Card } from '../../../kit/parts'
 import { RecordLink } from '../../../kit/RecordLink'
 import { methods } from '../../factors/factors'
@@ -52,7 +52,17 @@ export function Logins({ person, offersFactor }: { person: Person; offersFactor:
         id={(login) => login.mount_accessor}
         empty={<p className="card-body muted">No logins. Add an alias in Settings.</p>}
         columns={[
-          { head: 'Name', cell: (login) => (hasPassword(login) ? <UserLink login={login} /> : <span className="break">{login.name}</span>) },
+          {
+            head: 'Name',
+            cell: (login) =>
+              hasPassword(login) ? (
+                <UserLink login={login} />
+              ) : (
+                <span className="break">
+                  <Name>{login.name}</Name>
+                </span>
+              ),
+          },
           { head: 'Auth method', cell: mountName },
           { head: 'Second factor', cell: requirement },
         ]}
@@ -83,7 +93,7 @@ function UserLink({ login }: { login: Login }) {
   return (
     <span className="row break">
       <RecordLink path={userPath(login)} namespace={namespace} link={data ? { to: '/auth/$mount/$of/edit/$name', params } : undefined}>
-        {login.name}
+        <Name>{login.name}</Name>
       </RecordLink>
       {data === null && <Badge kind="warn">no such user</Badge>}
     </span>

@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { read } from '../../../api/client'
 import { limited } from '../../../api/limit'
 import { useMay } from '../../../api/queries'
-import { Badge, counted, Empty, Note } from '../../../kit'
+import { Badge, counted, Empty, Name, Note } from '../../../kit'
 import { Card, Loaded } from '../../../kit/parts'
 import { FilteredTable } from '../../lists/FilteredTable'
 import { Tags } from '../../lists/Tags'
@@ -77,7 +77,7 @@ function useEntity(id: string) {
 function UserName({ label, user }: { label: string; user: Login }) {
   return (
     <Link className="break" to="/identity/user/$mount/$name" params={{ mount: mountName(user), name: user.name }}>
-      {label}
+      <Name>{label}</Name>
     </Link>
   )
 }
@@ -87,7 +87,7 @@ function PersonName({ id, label }: Row) {
   return (
     <span className="row">
       <Link className="break" to="/identity/entity/$id" params={{ id }}>
-        {label}
+        <Name>{label}</Name>
       </Link>
       {data?.disabled && <Badge kind="bad">blocked</Badge>}
     </span>

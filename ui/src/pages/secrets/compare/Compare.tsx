@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
 import { useSession } from '../../../api/queries'
-import { Button, Check, counted, Loading, Note, Problem, SearchField, Segments } from '../../../kit'
+import { Button, Check, counted, Loading, Name, Note, Problem, SearchField, Segments } from '../../../kit'
 import { holds, type Kv } from '../kv'
 import { ComparisonTable } from './ComparisonTable'
 import { candidates, type Layout, maxColumns, suggestColumns, suggestLayout } from './columns'
@@ -50,7 +50,7 @@ export default function Compare({ kv, folder, names }: { kv: Kv; folder: string;
         <div className="row compare-choices" role="group" aria-label="Columns">
           {choices.map((name) => (
             <Check key={name} checked={columns.includes(name)} onChange={(checked) => toggle(name, checked)}>
-              {name}
+              <Name>{name}</Name>
             </Check>
           ))}
           {matches.length > maxChoices && <span className="small muted">Filter to find the others.</span>}

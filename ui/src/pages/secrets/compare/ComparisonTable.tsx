@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'react'
-import { Button, Check, type Column, counted, Empty, SearchField, Table } from '../../../kit'
+import { Button, Check, type Column, counted, Empty, Name, SearchField, Table } from '../../../kit'
 import { holds } from '../kv'
 import { ComparisonCell } from './ComparisonCell'
 import { CopyDialog, type CopyOffer } from './CopyDialog'
@@ -83,8 +83,16 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
 function RowName({ row }: { row: Row }) {
   return (
     <span className="break">
-      {row.secret && <span className="muted">{row.secret} </span>}
-      {row.key !== undefined && <code>{row.key}</code>}
+      {row.secret && (
+        <span className="muted">
+          <Name>{row.secret}</Name>{' '}
+        </span>
+      )}
+      {row.key !== undefined && (
+        <code>
+          <Name>{row.key}</Name>
+        </code>
+      )}
     </span>
   )
 }

@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { explain } from '../../../api/errors'
 import type { Confirmed } from '../../../api/permits'
-import { Confirm, Note, Select, toast } from '../../../kit'
+import { Confirm, Name, Note, Select, toast } from '../../../kit'
 import { Facts } from '../../../kit/parts'
 import type { Kv } from '../kv'
 import { type Copy, copyValue } from './copy'
@@ -64,7 +64,12 @@ export function CopyDialog({ kv, offer: { row, copies }, refresh, onClose }: Pro
       <div className="stack compare-copy">
         <Facts
           of={[
-            ['Key', <code key="key">{key}</code>],
+            [
+              'Key',
+              <code key="key">
+                <Name>{key}</Name>
+              </code>,
+            ],
             ['From', from],
             ['To', kv.mount + target.path],
           ]}
