@@ -12,7 +12,7 @@ export default function Use(secret: Omit<Source, 'namespace'>) {
   const source = { ...secret, namespace: useNamespace() }
   const namespace = appsNamespace(source)
 
-  // The command line trims its arguments, so it would read another secret.
+  // The user's `vault` may be one that trims its arguments.
   const hasOuterSpace = [secret.kv.mount.slice(0, -1), secret.path].some((name) => name !== name.trim())
 
   return (
@@ -20,7 +20,7 @@ export default function Use(secret: Omit<Source, 'namespace'>) {
       <Card title="Connect an application">{namespace ? <OneManifest source={source} namespace={namespace} /> : <Connect source={source} />}</Card>
       <Card title="From a terminal">
         {hasOuterSpace ? (
-          <Note kind="warn">The command line drops spaces around a path or mount, so it would use another secret. Use the HTTP API, or rename this one.</Note>
+          <Note kind="warn">Vault’s CLI and earlier releases drop spaces around a path, so they would read another secret. Use the HTTP API.</Note>
         ) : (
           <Snippet title="Command line" text={cli(source)} />
         )}
