@@ -3,6 +3,7 @@ import * as access from './access.mjs'
 import * as compare from './compare.mjs'
 import * as destroy from './destroy.mjs'
 import * as edits from './edits.mjs'
+import * as exactNames from './exact-names.mjs'
 import * as grant from './grant.mjs'
 import * as hard from './hard.mjs'
 import * as lists from './lists.mjs'
@@ -89,6 +90,10 @@ const parts = {
     ['stale page: reset a person', stale.reset],
     ['stale page: remove a person', stale.removal],
     ['restoring a version at the version limit', stale.versionLimit],
+    ['exact names: open and delete', exactNames.secrets],
+    ['exact names: grant, search and copy', exactNames.actions],
+    ['exact names: other records', exactNames.records],
+    ['exact names: people', exactNames.people],
   ],
 }
 

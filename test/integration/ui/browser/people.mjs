@@ -98,7 +98,7 @@ export const lifecycle = inNamespace('colleagues', async ({ namespace, get, post
   await post('sys/namespaces/below')
   await post('identity/group', { name: 'platform', policies: ['all'] })
   const page = await enter(keys.root, `/identity?namespace=${namespace}`)
-  const password = await addColleague(page, 'Grace', { groups: ['platform'] })
+  const password = await addColleague(page, 'grace', { groups: ['platform'] })
   await eventually(() => rows(page, 'Logins'), ['grace userpass Required authenticator app'], 'her logins')
   await eventually(() => rows(page, 'Access'), ['all Group platform', 'default Login at userpass'], 'her access')
 
@@ -187,7 +187,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   equal((await get('auth/userpass/users?list=true')).keys, ['alan', 'barbara'], 'users before the factor is required')
   await look(page, 'person-add')
   await button(page, 'Add').click()
-  const { auth } = await post(`auth/userpass/login/${encodeURIComponent(name.toLowerCase())}`, { password: await takePassword(page) }, '')
+  const { auth } = await post(`auth/userpass/login/${encodeURIComponent(name)}`, { password: await takePassword(page) }, '')
   check(auth.mfa_requirement && !auth.client_token, 'the password is enough')
 
   // He signs in for the first time just before his password is deleted. No list shows his batch token.

@@ -240,6 +240,7 @@ export const versionLimit = withMounts(['kv-v2'], async () => {
   const page = await enter(keys.root, '/secrets/vow-kv-v2%2F/show/db')
   await button(page, 'Show a').waitFor()
   await choose(page, 'More about this secret', 'Copy or move')
+  await says(page, 'up to the version limit')
   await page.getByLabel('New path').fill('copy')
   await page.getByRole('form', { name: 'copy or move' }).getByRole('button', { name: 'Copy', exact: true }).last().click()
   await page.getByText('db copied to copy.').waitFor()

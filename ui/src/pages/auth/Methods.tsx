@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, write } from '../../api/client'
 import { mounts, mountsChanged, plugins, useMay } from '../../api/queries'
-import { Badge, Button, Confirm, Dialog, Empty, Menu, type MenuEntry, PageHead, Select, Table, TextField, toast } from '../../kit'
+import { Badge, Button, Confirm, Dialog, Empty, Menu, type MenuEntry, Name, PageHead, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Loaded } from '../../kit/parts'
 import Tune from '../mounts/Tune'
 import { kinds } from './methods'
@@ -55,7 +55,7 @@ export default function Methods() {
                   head: 'Path',
                   cell: (r) => (
                     <Link className="break" to="/auth/$mount" params={{ mount: r.path }}>
-                      {r.path}/
+                      <Name>{`${r.path}/`}</Name>
                     </Link>
                   ),
                 },

@@ -42,7 +42,7 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
         )}
         <TextField
           label="New path"
-          hint={`Relative to ${kv.mount}. ${kv.v2 ? 'All readable versions are copied.' : ''}`}
+          hint={`Relative to ${kv.mount}. ${kv.v2 ? 'Readable versions are copied, up to the version limit.' : ''}`}
           value={to}
           onChange={setTo}
           code

@@ -64,7 +64,7 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
         )}
         <TextField
           label="New folder"
-          hint={`Relative to ${kv.mount}. ${kv.v2 ? 'All readable versions are copied.' : ''}`}
+          hint={`Relative to ${kv.mount}. ${kv.v2 ? 'Readable versions are copied, up to the version limit.' : ''}`}
           problem={bad ? badPathHint : undefined}
           value={typed}
           onChange={setTyped}

@@ -1,6 +1,7 @@
 import { request, writeIn } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
 import { ifFree } from '../../api/records'
+import { visible } from '../../kit/visible'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeAll, same, writeSecret } from './kv'
 
 /** Copies a secret to a path where there is none, with its settings and all versions that can be read. */
@@ -52,7 +53,7 @@ export async function checkSameExpiry(kv: Kv, from: string, to: string) {
 }
 
 export const moveQuestion = (from: string, to: string) => ({
-  title: `Move ${from} to ${to}?`,
+  title: `Move ${visible(from)} to ${visible(to)}?`,
   text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path. Versions that expire start their period again.',
   action: 'Move',
 })
