@@ -23,13 +23,14 @@ func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(n
 // Role describes the role at folder+name, whose logins get t's policies and the extra ones.
 func (t *Token) Role(folder, name string, extra ...string) engine.Role {
 	g := t.Grant()
-	setsLifetime := g.MaxTTL > 0 || g.ExplicitMaxTTL > 0 || g.Period > 0
+	hasFixedTTL := g.Type == "batch" && g.TTL > 0
+	setsLifetime := g.MaxTTL > 0 || g.ExplicitMaxTTL > 0 || g.Period > 0 || hasFixedTTL
 	return engine.Role{
 		Path:             folder + name,
 		Name:             name,
 		Policies:         append(g.Policies, extra...),
 		NoDefaultPolicy:  g.NoDefaultPolicy,
-		RenewsToMountMax: !setsLifetime && g.Type != "batch",
+		LeavesTTLToMount: !setsLifetime,
 	}
 }
 

@@ -23,8 +23,8 @@ type Role struct {
 	Name            string
 	Policies        []string
 	NoDefaultPolicy bool
-	// RenewsToMountMax is set if the role leaves the lifetime of its renewable tokens to the mount's maximum TTL.
-	RenewsToMountMax bool
+	// LeavesTTLToMount is set if only the mount's TTLs limit the lifetime of the role's tokens.
+	LeavesTTLToMount bool
 	// Alias is set if every login gets this entity alias. It is never shown, because an AppRole alias is a credential.
 	Alias string
 	// Login describes what a login adds to the caller's identity. If it is nil, a login may add anything.

@@ -18,6 +18,7 @@ import (
 // appsRoleLimits is the part of the stored role apps that decides how long its tokens live. The durations are in seconds.
 type appsRoleLimits struct {
 	Policies       []string `json:"token_policies"`
+	TTL            int64    `json:"token_ttl"`
 	MaxTTL         int64    `json:"token_max_ttl"`
 	ExplicitMaxTTL int64    `json:"token_explicit_max_ttl"`
 	Period         int64    `json:"token_period"`
@@ -90,8 +91,12 @@ func (s *clusterSetup) explainEditedAppsRole(role appsRoleLimits, edits []string
 		return
 	}
 
+	command := doctor.LimitAppsRoleCommand
+	if role.TTL > appsMaxTTL {
+		command += " token_ttl=4h"
+	}
 	s.complain(ansiYellow, "Its tokens have no maximum, so they outlive a deleted namespace. "+
-		"With one, any dynamic credentials of the role are replaced that often. To set it, "+s.offerCommand(doctor.LimitAppsRoleCommand))
+		"A maximum of 4 hours also replaces the role's dynamic credentials that often. To set it, "+s.offerCommand(command))
 }
 
 // listOverlongAppsTokens finds the tokens that were renewed beyond maxTTL before the role had it: a new maximum limits only

@@ -62,7 +62,7 @@ func (s *Session) AppsRoleFallbackTTL(ctx context.Context) (ttl time.Duration, e
 	req := &engine.Request{Namespace: namespace.RootID, Mount: m.Mount, Storage: tx.View(m.Prefix)}
 	err = lister.VisitRoles(ctx, req, func(r engine.Role) error {
 		isAppsRole := r.Path == "role/apps" && slices.Contains(r.Policies, "strongroom-apps")
-		if isAppsRole && r.RenewsToMountMax {
+		if isAppsRole && r.LeavesTTLToMount {
 			ttl = m.Mount.MaxTTL
 		}
 		return ctx.Err()

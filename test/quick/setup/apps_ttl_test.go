@@ -158,6 +158,10 @@ func TestSetupLeavesAnEditedAppsRole(t *testing.T) {
 
 	c.write(t, "more.hcl", c.run("path", "policy read strongroom-apps")+"\n"+`path "database/creds/app" { capabilities = ["read"] }`)
 	c.run("Success", "policy write strongroom-apps "+filepath.Join(c.dir, "more.hcl"))
+	c.run("", "write "+appsRole+" token_type=batch token_ttl=0")
+	c.expectFinding(true)
+
+	c.run("", "write "+appsRole+" token_type=default token_ttl=8h") // longer than the maximum that the command sets
 	output := c.shell(t, fifth, "left alone", "the policy strongroom-apps")
 	c.expectMaxTTL("0")
 
