@@ -55,6 +55,10 @@ func readData(ctx context.Context, req *engine.Request) (*engine.Response, error
 		}
 		req.SecretRead = engine.SecretRead{Name: s.path, Version: s.storageVersion}
 	}
+
+	if req.Data.Bool("exclude_custom_metadata") {
+		s.custom = nil
+	}
 	return s.answer("data", data, n, v), nil
 }
 

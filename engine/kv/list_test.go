@@ -120,3 +120,16 @@ func TestListExcludesDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestReadExcludesCustomMetadata(t *testing.T) {
+	m, _ := mountV2(t)
+	do(m, "PUT data/a", `{"data":{"key":"value"}}`)
+	do(m, "PUT metadata/a", `{"custom_metadata":{"note":"private"}}`)
+
+	if got := do(m, "GET data/a?exclude_custom_metadata=true", ""); strings.Contains(got, "private") || !strings.Contains(got, "value") {
+		t.Errorf("with the option: %s", got)
+	}
+	if got := do(m, "GET data/a", ""); !strings.Contains(got, "private") {
+		t.Errorf("without the option: %s", got)
+	}
+}

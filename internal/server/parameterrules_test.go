@@ -90,6 +90,9 @@ func TestParameterRulesCoverEveryRoute(t *testing.T) {
 				if rule == "allowed_parameters" && o.method == "LIST" && slices.Contains([]string{"after", "limit", "exclude_deleted", "allowed_client_id"}, name) {
 					continue // they only omit names, so they need no entry
 				}
+				if rule == "allowed_parameters" && o.method == "GET" && name == "exclude_custom_metadata" {
+					continue // likewise
+				}
 				for encoding, w := range s.sendEveryWay(o, token, map[string]any{name: "1"}) {
 					if checked++; w.Code != http.StatusForbidden {
 						t.Errorf("%s %s: %s does not apply to %s as %s: %d %.100s", o.method, o.path, rule, name, encoding, w.Code, w.Body)
@@ -105,6 +108,9 @@ func TestParameterRulesCoverEveryRoute(t *testing.T) {
 		if w := s.send("LIST", path, tokens["allowed_parameters"], ""); w.Code == http.StatusForbidden {
 			t.Errorf("LIST %s: %d %s", path, w.Code, w.Body)
 		}
+	}
+	if w := s.send("GET", "secret/data/x?exclude_custom_metadata=true", tokens["allowed_parameters"], ""); w.Code == http.StatusForbidden {
+		t.Errorf("a read without custom metadata: %d %s", w.Code, w.Body)
 	}
 	for rule, token := range tokens { // the tokens are refused for their parameters only
 		for _, request := range []string{"GET sys/mounts", "GET sys/policies/acl?list=true", "DELETE secret/data/x?unused=1", "POST auth/token/create", "GET sys/internal/ui/mounts/secret"} {

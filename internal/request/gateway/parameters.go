@@ -32,7 +32,8 @@ func (v *visit) parameters() map[string]policy.Param {
 		p := typedParameter(fields, name, value)
 		omitsNames := v.req.Operation.Lists() && narrowsList(v, name)
 		selectsSnapshot := name == "read_snapshot_id" && v.req.Snapshot.ID != ""
-		p.Narrows = omitsNames || selectsSnapshot
+		omitsMetadata := name == "exclude_custom_metadata" && v.req.Operation == engine.Read && pluginOf(v) == nil
+		p.Narrows = omitsNames || omitsMetadata || selectsSnapshot
 		out[name] = p
 	}
 

@@ -5454,6 +5454,7 @@ export interface components {
                     data?: {
                         [key: string]: unknown;
                     };
+                    exclude_custom_metadata?: boolean;
                     options?: {
                         [key: string]: unknown;
                     };

@@ -28,7 +28,6 @@ test('every write that the types do not check has been reviewed', () => {
     'pages/factors/MethodForm.tsx', // creates a method with a new ID
     'pages/recover/Choose.tsx', // loading a snapshot changes no live data
     'pages/recover/recovery.ts', // a dry run, unless the caller has a permit
-    'pages/secrets/Share.tsx', // creates a wrapping token
     'pages/secrets/Unwrap.tsx',
     ...Array(2).fill('pages/secrets/kv.ts'), // guarded by check-and-set, or by saving.ts
     'pages/secrets/sendRequest.ts', // neither destructive nor stored

@@ -83,29 +83,16 @@ export const share = withMounts(['kv-v2'], async () => {
   const page = await enter(keys.root, '/secrets/vow-kv-v2%2F/show/db')
   await button(page, 'Show password').waitFor()
   await choose(page, 'More about this secret', 'Share once')
-  await says(page, 'link to the keys and values of this version. It stays valid even if you change or delete the secret.')
+  await says(page, 'link to this version and its path, without custom metadata. It stays valid even if you change or delete the secret.')
   await button(page, 'Create link').click()
   const [, token] = (await page.getByLabel('Link', { exact: true }).innerText()).split('#')
-  const ofEarlierRelease = await wrap('vow-kv-v2/data/db', keys.root)
   await api('DELETE', 'vow-kv-v2/metadata/db')
 
-  equal((await post('sys/wrapping/lookup', { token }, '')).data.creation_path, 'sys/wrapping/wrap', 'the path that the recipient sees')
-  equal((await post('sys/wrapping/unwrap', {}, token)).data, { data: values, metadata: {} }, 'what the link contains')
+  const { data, metadata } = (await post('sys/wrapping/unwrap', {}, token)).data
+  equal([data, metadata.custom_metadata], [values, null], 'what the link contains')
 
   const readers = await enter(keys.root, '/secrets/vow-kv-v2%2F/readers/db')
   await readers.getByRole('row', { name: /Holder of a wrapping token.*1 unwrapped/ }).waitFor()
-
-  const recipient = await open(`${nodes[0]}/ui/unwrap#${ofEarlierRelease}`)
-  await button(recipient, 'Open secret').click()
-  await button(recipient, 'Show password').click()
-  await recipient.getByText(values.password).waitFor()
-
-  await post('vow-kv-v2/data/db', { data: values })
-  await post('sys/policies/acl/vow', { policy: 'path "vow-kv-v2/*" { capabilities = ["read", "delete"] }\npath "sys/wrapping/wrap" { capabilities = ["deny"] }' })
-  const denied = await enter((await post('auth/token/create', { policies: ['vow'], ttl: '5m' })).auth.client_token, '/secrets/vow-kv-v2%2F/show/db')
-  await button(denied, 'Show password').waitFor()
-  await button(denied, 'More about this secret').click()
-  await absent(denied.getByRole('menuitem', { name: 'Share once' }), 'offers to share')
 })
 
 export const person = withMounts(['ssh'], async () => {
@@ -141,13 +128,13 @@ export const person = withMounts(['ssh'], async () => {
   await page.reload()
   await button(page, 'Reset…').click()
   await page.getByRole('checkbox', { name: 'Generate a new password' }).uncheck({ force: true })
-  await says(page, /stay valid:Batch tokens from a login, and their leases,.*Unopened “Share once” links.*Orphan tokens/)
+  await says(page, /stay valid:A login’s batch token and its leases,.*Unopened “Share once” links.*Orphan tokens/)
   await confirm(page, 'Reset')
   await page.getByText('mira was reset.').waitFor()
   await eventually(remaining, ['batch', 'batchLease', 'link', 'orphan'], 'what survives a reset')
 
   await button(page, 'Remove…').click()
-  await says(page, /stay valid:Leases from a login that issues batch tokens,.*32 days.*audit log.*Unopened “Share once” links.*Orphan tokens/)
+  await says(page, /stay valid:The leases of a login’s batch token,.*32 days.*audit log.*Unopened “Share once” links.*Orphan tokens/)
   await both(page, 'remove-remains')
   await confirm(page, 'Remove', 'mira')
   await page.getByText('mira was removed.').waitFor()
@@ -172,7 +159,7 @@ export const revocations = withMounts(['ssh'], async () => {
   await page.getByRole('textbox', { name: 'Accessor', exact: true }).fill(first.accessor)
   await button(page, 'Look up').click()
   await page.getByRole('button', { name: /^Revoke/ }).click()
-  await says(page, 'child tokens are revoked immediately. Their leases are revoked in the background.')
+  await says(page, ' and its child tokens are revoked immediately. Their leases are revoked in the background.')
   await confirm(page, 'Revoke')
   await page.getByText('Revoked.').waitFor()
   equal(await isValid(first.client_token), false, 'the revoked token')
@@ -216,7 +203,7 @@ export const copies = withMounts(['ssh', 'totp', 'transit', 'pki', 'kv-v2'], asy
   for (const [path, action, promise] of [
     ['vow-ssh%2F/list/?tab=ca', 'Delete CA', recoverable],
     ['vow-totp%2F/show/keys/k', 'Delete', recoverable],
-    ['vow-transit%2F/show/k', 'Delete', 'Earlier snapshots, exports and backups still contain the key.'],
+    ['vow-transit%2F/show/k', 'Delete', 'Only an earlier snapshot, export or backup of the key can bring it back.'],
   ]) {
     const page = await enter(keys.root, `/secrets/${path}`)
     await button(page, action).click()
@@ -226,11 +213,11 @@ export const copies = withMounts(['ssh', 'totp', 'transit', 'pki', 'kv-v2'], asy
   const page = await enter(keys.root, '/secrets/vow-kv-v2%2F/show/db')
   await button(page, 'Show a').waitFor()
   await choose(page, 'More about this secret', 'Destroy')
-  await says(page, 'Earlier snapshots and exports still contain it.')
+  await says(page, 'Only an earlier snapshot or export can bring it back.')
   await confirm(page, 'Cancel')
   await page.getByRole('tab', { name: 'Versions' }).click()
   await choose(page, 'Version 1', 'Destroy')
-  await says(page, 'Earlier snapshots and exports still contain it.')
+  await says(page, 'Only an earlier snapshot or export can bring it back.')
 })
 
 export const versionLimit = withMounts(['kv-v2'], async () => {

@@ -92,19 +92,18 @@ export async function shareUnversioned() {
     await button(page, 'Show first').waitFor()
     await choose(page, 'More about this secret', 'Share once')
 
-    await api('POST', 'replaced/app', { second: 'private' })
-    await button(page, 'Create link').click()
-    await page.getByText('so nothing was shared').waitFor()
-
-    // This write comes at the last moment before the wrap.
-    await api('POST', 'replaced/app', { first: 'a' })
-    await page.route('**/v1/sys/wrapping/wrap', async (route) => {
-      await api('POST', 'replaced/app', { second: 'private' })
+    // The write comes at the last moment before the wrap.
+    await page.route('**/v1/replaced/app*', async (route) => {
+      if (route.request().headers()['x-vault-wrap-ttl']) await api('POST', 'replaced/app', { second: 'private' })
       await route.continue()
     })
     await button(page, 'Create link').click()
-    const [, token] = (await page.getByLabel('Link', { exact: true }).innerText()).split('#')
-    equal((await api('POST', 'sys/wrapping/unwrap', {}, token)).data, { first: 'a' }, 'what the link contains')
+    await page.getByText('so nothing was shared').waitFor()
+    await page.unrouteAll()
+
+    await api('POST', 'replaced/app', { first: 'a' })
+    await button(page, 'Create link').click()
+    await page.getByText('The link works once').waitFor()
   } finally {
     await api('DELETE', 'sys/mounts/replaced')
   }

@@ -4,7 +4,6 @@ import { prefixFrom } from '../../api/namespace'
 import { allows, type Capability } from '../../api/queries'
 import { session } from '../../api/session'
 import { type Filter, noFilter, type Page, search, since } from './audit'
-import { wrapPath } from './reads'
 
 export const exportPath = 'sys/storage/export'
 const searchPath = 'sys/internal/audit/search'
@@ -30,11 +29,8 @@ async function namespaceToSearch() {
 
 async function start(path: string, period: string): Promise<Progress> {
   const namespace = await namespaceToSearch()
-  const prefix = prefixFrom(namespace, session.namespace())
-  const filters: Partial<Filter>[] = [{ operation: 'read', path: prefix + path, exact: true }, { operation: 'recover' }]
-  if (namespace === '') {
-    filters.push({ operation: 'update', path: exportPath, exact: true }, { operation: 'update', path: prefix + wrapPath, exact: true })
-  }
+  const filters: Partial<Filter>[] = [{ operation: 'read', path: prefixFrom(namespace, session.namespace()) + path, exact: true }, { operation: 'recover' }]
+  if (namespace === '') filters.push({ operation: 'update', path: exportPath, exact: true })
 
   return { namespace, from: period && since(Number(period)), pending: filters.map(fromNewest), seeksUnwraps: false }
 }

@@ -67,17 +67,6 @@ test('an unwrap counts if it is of this secret, and by somebody else', () => {
   expect(kinds(wrap('redacted'), unwrap('redacted', 'b'))).toEqual([['wrapped']])
 })
 
-test('a wrapped copy counts if its caller read the same values', () => {
-  const wrap = (value: string, caller: string) => {
-    const data = { data: { a: hash(value) }, metadata: {} }
-    return read({ operation: 'update', path: 'sys/wrapping/wrap', data, client_token: hash(caller) }, { response: { wrap_info: { token: hash('w') } } })
-  }
-
-  expect(kinds(read(), wrap('b', 'a'))).toEqual([['read', 'wrapped']])
-  expect(kinds(read(), wrap('other', 'a'))).toEqual([['read']])
-  expect(kinds(read(), wrap('b', 'other'))).toEqual([['read']])
-})
-
 const readBy = (display_name: string, metadata = {}) => read({}, { auth: { entity_id: 'e', display_name, metadata } })
 
 test('a named token is not counted as its creator', () => {

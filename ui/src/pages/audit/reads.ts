@@ -1,10 +1,6 @@
 // Turns audit records into the readers of one secret.
 import { isCreatedToken, isNamedToken } from '../identity/actorName'
-import { same } from '../secrets/data'
-import { unpackShare } from '../secrets/sharedData'
 import type { AuditRecord } from './audit'
-
-export const wrapPath = 'sys/wrapping/wrap'
 
 /** A secret's API path, and its namespace as records have it: "team/", or "" for the root. */
 export interface Target {
@@ -82,20 +78,6 @@ function readerId(record: AuditRecord) {
   return tokenHash(record) ?? JSON.stringify([auth?.display_name, auth?.token_issue_time, auth?.token_ttl, auth?.policies, auth?.metadata])
 }
 
-/** "Share once" wraps a copy, whose record names no secret. Its values have the same hashes as those that its caller has read. */
-function sharesOf(reads: Read[], records: AuditRecord[]): Read[] {
-  const responses = reads.map(({ record }) => ({ reader: readerId(record), data: record.response?.data }))
-
-  function wrapsWhatItRead(record: AuditRecord) {
-    if (record.request.path !== wrapPath || !record.request.data) return false
-
-    const caller = readerId(record)
-    const values = unpackShare(record.request.data)
-    return responses.some(({ reader, data }) => reader === caller && [data, data?.data].some((read) => same(read, values)))
-  }
-  return records.filter(wrapsWhatItRead).map((record) => ({ kind: 'wrapped', record }))
-}
-
 /** Follows each wrapped read, through any rewraps, to whoever unwrapped it. Unwrapping one's own read is not a second read. */
 function unwrapsOf(reads: Read[], records: AuditRecord[]): Read[] {
   const uses = new Map<string | undefined, AuditRecord>()
@@ -129,7 +111,6 @@ export function readersOf(records: AuditRecord[], target: Target): Reader[] {
     const kind = kindOf(record, target)
     return kind ? [{ kind, record }] : []
   })
-  direct.push(...sharesOf(direct, succeeded))
   const reads = [...unwrapsOf(direct, succeeded), ...direct].sort((a, b) => Date.parse(b.record.time) - Date.parse(a.record.time))
 
   const readers = new Map<string, Reader>()

@@ -66,7 +66,6 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   // An open editor keeps its rows, even if a refetch finds the secret changed or deleted.
   const [edit, setEdit] = useState<ValueEdit>()
   const values = edit ? edit.start : data?.data
-  const mayWrap = useMay('sys/wrapping/wrap', 'update')
   const mayUpdate = useMay(paths.data, 'update')
   const mayPatch = useMay(kv.v2 ? paths.data : '', 'patch')
   const mayChange = mayUpdate || mayPatch
@@ -100,7 +99,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: !!meta && may(paths.meta, 'read') })
 
   const more: MenuEntry[] = [
-    ...(data?.data && mayWrap ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
+    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [
@@ -212,7 +211,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                       <Empty icon="trash" title={data.destroyed ? 'This version was destroyed' : 'This version was deleted'}>
                         <p>
                           {data.destroyed
-                            ? 'You can recover this version’s data only from a snapshot.'
+                            ? 'You can recover this version’s data only from a snapshot or an export.'
                             : 'The data stays in storage until the version is destroyed.'}{' '}
                           <Badge kind={data.destroyed ? 'bad' : 'warn'}>{data.destroyed ? 'destroyed' : 'deleted'}</Badge>
                         </p>
@@ -289,7 +288,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           }
           onClose={() => setDestroying(undefined)}
         >
-          Its data is deleted, and you cannot undelete it. Earlier snapshots and exports still contain it.
+          Its data is lost, and you cannot undelete it. Only an earlier snapshot or export can bring it back.
         </Confirm>
       )}
       {ask === 'all' && (

@@ -1,12 +1,11 @@
 import { useState } from 'react'
-import { type Envelope, request, type WrapInfo } from '../../api/client'
+import type { WrapInfo } from '../../api/client'
 import { useNamespace } from '../../api/queries'
 import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
 import { mayDiscard, ShownOnce } from '../../kit/leaving'
 import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
-import { type Kv, readSecret, type Secret, same } from './kv'
-import { packShare } from './sharedData'
+import { type Kv, readSecret, type Secret, same, wrapSecret } from './kv'
 import type { VersionId } from './useVersionCheck'
 
 interface Props {
@@ -24,22 +23,22 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
 
-  // A wrapped read would also hand over the secret's metadata and path, so this wraps a copy of the values.
-  async function wrapValues() {
-    if (kv.v2) await checkVersion(chosen)
+  async function checkUnchanged() {
+    if (kv.v2) return checkVersion(chosen)
 
-    const { data } = await readSecret(kv, path, chosen.version || undefined)
-    if (!data || !same(data, chosen.data)) throw new Error('Somebody changed this secret, so nothing was shared. Reload the page.')
-
-    const response = await request<Envelope<unknown>>('POST', 'sys/wrapping/wrap', { body: packShare(data, kv), wrapSeconds: Number(ttl) })
-    if (!response.wrap_info) throw new Error('The server did not wrap the response.')
-    return response.wrap_info
+    const stored = await readSecret(kv, path)
+    if (!same(stored.data, chosen.data)) throw new Error('Somebody changed this secret, so nothing was shared. Reload the page.')
   }
 
   const go = async () => {
     setBusy(true)
     try {
-      setWrapped(await wrapValues())
+      await checkUnchanged()
+      const result = await wrapSecret(kv, path, chosen.version, Number(ttl))
+
+      // If a write came between the check and the wrap, the token is never shown.
+      await checkUnchanged()
+      setWrapped(result)
     } catch (e) {
       setProblem(e)
     }
@@ -53,8 +52,8 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a single-use link to the keys and values of this version. It stays valid even if you change or delete the secret. The recipient does not
-            need to sign in. If the link does not work, either it has expired or someone else has opened it.
+            Creates a single-use link to this version and its path, without custom metadata. It stays valid even if you change or delete the secret. The
+            recipient does not need to sign in. If the link does not work, either it has expired or someone else has opened it.
           </p>
           <Select
             label="Valid for"

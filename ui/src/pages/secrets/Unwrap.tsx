@@ -6,7 +6,6 @@ import { Button, Note, Problem, SecretField, Toasts } from '../../kit'
 import { LeaveGuard, ShownOnce } from '../../kit/leaving'
 import { Front } from '../../shell/Front'
 import type { Data } from './kv'
-import { unpackShare } from './sharedData'
 import { Values } from './Values'
 import './secrets.css'
 import '../../shell/shell.css'
@@ -26,7 +25,8 @@ export default function Unwrap() {
     setProblem(undefined)
     try {
       const answer = await request<Envelope<Data>>('POST', 'sys/wrapping/unwrap', { token: token.trim(), body: {}, exact: true })
-      setData(unpackShare(answer.data ?? {}))
+      const inner = answer.data ?? {}
+      setData('data' in inner && 'metadata' in inner && inner.data && typeof inner.data === 'object' ? (inner.data as Data) : inner)
     } catch (e) {
       setProblem(
         e instanceof ApiError && (e.status === 400 || e.status === 403)

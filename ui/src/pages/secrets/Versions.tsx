@@ -167,7 +167,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
           run={(confirmed) => remove('destroy', ask, confirmed)}
           onClose={() => setAsk(undefined)}
         >
-          Its data is deleted, and you cannot undelete it. Earlier snapshots and exports still contain it.
+          Its data is lost, and you cannot undelete it. Only an earlier snapshot or export can bring it back.
         </Confirm>
       )}
       {ask?.kind === 'rollback' && (

@@ -1,6 +1,6 @@
 import { infiniteQueryOptions, queryOptions, useQuery } from '@tanstack/react-query'
 import { useParams } from '@tanstack/react-router'
-import { type Envelope, list, readIn, remove, request, writeIn } from '../../api/client'
+import { type Envelope, list, readIn, remove, request, type WrapInfo, writeIn } from '../../api/client'
 import { now } from '../../api/clock'
 import { ApiError, isMissing } from '../../api/errors'
 import type { Keys, KvAttributedVersion, KvSecret } from '../../api/generated'
@@ -141,6 +141,14 @@ export async function changeSecret(kv: Kv, path: string, from: Data, data: Data,
     if (!isMissing(e)) throw e
     await writeSecret(kv, path, data, cas) // the version is deleted: there is nothing to change
   }
+}
+
+/** Returns a single-use token for the secret, without its custom metadata. A wrapped read keeps the share in the secret's audit trail. */
+export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeconds: number): Promise<WrapInfo> {
+  const query = kv.v2 ? { version: version || undefined, exclude_custom_metadata: 'true' } : {}
+  const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query })
+  if (!answer.wrap_info) throw new Error('The server did not wrap the response.')
+  return answer.wrap_info
 }
 
 export const undelete = (kv: Kv, path: string, version: number) => writeIn('kv-v2', kv.mount, `undelete/${path}`, { versions: [String(version)] })

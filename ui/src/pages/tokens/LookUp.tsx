@@ -179,7 +179,7 @@ export function LookUp({ given }: { given: string }) {
           The token of{' '}
           <strong>
             <TokenName token={t} />
-          </strong>
+          </strong>{' '}
           and its child tokens are revoked immediately. Their leases are revoked in the background.
         </Confirm>
       )}

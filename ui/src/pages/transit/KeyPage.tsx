@@ -94,7 +94,7 @@ function Actions({ mount, name, info, may }: { mount: string; name: string; info
       )}
       {asking === 'delete' && (
         <Confirm title={`Delete ${name}?`} action="Delete" typed={name} onClose={() => ask(undefined)} run={deleteKey}>
-          This engine can no longer decrypt data that was encrypted with this key. Earlier snapshots, exports and backups still contain the key.
+          Data that was encrypted with this key is lost with it. Only an earlier snapshot, export or backup of the key can bring it back.
         </Confirm>
       )}
     </>

@@ -5,12 +5,12 @@ export function Remains({ batchTokens }: { batchTokens: 'refused' | 'valid' }) {
       <p>These stay valid:</p>
       <ul style={{ listStyle: 'disc', paddingLeft: '1.25em' }}>
         <li>
-          {batchTokens === 'valid' ? 'Batch tokens from a login, and their leases,' : 'Leases from a login that issues batch tokens,'} until that token expires,
-          by default after 32 days. To revoke leases sooner, find their IDs in the audit log.
+          {batchTokens === 'valid' ? 'A login’s batch token and its leases,' : 'The leases of a login’s batch token,'} until that token expires, by default
+          after 32 days. To revoke leases sooner, find their IDs in the audit log.
         </li>
         <li>Unopened “Share once” links, for up to a day, and other wrapped responses until they expire.</li>
         <li>Orphan tokens, secret IDs and certificates that they created, until these expire or are revoked.</li>
-        <li>Their logins in other namespaces, and secrets that they copied.</li>
+        <li>Their logins in other namespaces, and any password that they copied.</li>
       </ul>
     </>
   )
