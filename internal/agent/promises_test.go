@@ -396,7 +396,9 @@ func testNarrowedRole(t *testing.T, p *cachingProxy) {
 	p.write(t, "auth/approle/role/"+uniqueName(t), object{"token_policies": "default"})
 	p.refused(t, certificate(p.cached(t, login).token()))
 
-	for _, limit := range []object{{"token_max_ttl": "1h"}, {"token_num_uses": 5}} {
+	for _, limit := range []object{
+		{"token_max_ttl": "1h"}, {"token_explicit_max_ttl": "2h"}, {"token_bound_cidrs": "127.0.0.0/8"}, {"token_num_uses": 5},
+	} {
 		p.write(t, "auth/approle/role/"+uniqueName(t), limit)
 		p.miss(t, login)
 	}
@@ -459,6 +461,9 @@ func testRefusedAutoAuthToken(t *testing.T, p *cachingProxy) {
 	stranger := certificate("")
 	stranger.from = net.IPv4(127, 0, 0, 2)
 	second.refused(t, stranger)
+	if !second.send(t, certificate("")).isHit {
+		t.Error("a stranger's request has evicted the lease")
+	}
 
 	orphan := request{path: "auth/token/create-orphan"}
 	second.cached(t, orphan)

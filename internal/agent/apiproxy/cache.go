@@ -71,7 +71,8 @@ type entry struct {
 	isOrphan              bool            // issuedToken outlives the token that requested it
 	leaseID               string
 	isCertificate         bool
-	isLookupDenied        bool // the server granted the request right after it denied a lookup of the request's token
+	isLookupDenied        bool // the server grants the request, but denies a lookup of its token
+	isDetached            bool
 	cancel                context.CancelFunc
 	renewals              chan *api.Secret // the response to a client's latest renewal; senders hold cache.mu
 }
@@ -128,7 +129,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			cached.write(w)
 			return
 		}
-		if checked.isFinal() { // otherwise the next outage would undo the refusal
+		if checked.endsLogin() { // otherwise the next outage would undo the refusal
 			c.forEachMatching(func(e *entry) bool { return e == cached }, c.detach)
 		}
 	}
@@ -239,7 +240,7 @@ func (c *cache) trackLease(key string, r *http.Request, recorded *recorder, wasL
 	}
 
 	e.key = key
-	e.isLookupDenied = wasLookupDenied
+	e.isLookupDenied = wasLookupDenied && c.isRefused(r, e, e.Token) // the first denial may have been temporary
 	c.add(e)
 	go c.renew(ctx, e, secret) // exits when the entry is dropped or the proxy stops
 }
@@ -338,11 +339,13 @@ func (c *cache) add(e *entry) {
 
 // isLessUsefulThan keeps a flood of one-time logins from evicting the leases that clients ask for again.
 func (e *entry) isLessUsefulThan(other *entry) bool {
-	if (e.reuse == never) != (other.reuse == never) {
-		return e.reuse == never
+	if e.isOnlyRenewed() != other.isOnlyRenewed() {
+		return e.isOnlyRenewed()
 	}
 	return e.At.Before(other.At)
 }
+
+func (e *entry) isOnlyRenewed() bool { return e.reuse == never || e.isDetached }
 
 // drop removes an entry. If the entry's response contains a token, drop also removes the cached responses to that token's
 // requests, but keeps renewing the orphans among them. The caller must hold c.mu.
@@ -374,6 +377,7 @@ func (c *cache) detach(e *entry) {
 
 	sum := sha256.Sum256([]byte(e.key + e.issuedToken + e.leaseID))
 	e.key = string(sum[:])
+	e.isDetached = true
 	if e.issuedToken != "" {
 		e.Token = ""
 	}

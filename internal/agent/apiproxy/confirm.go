@@ -3,6 +3,8 @@ package apiproxy
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -29,10 +31,10 @@ type verdict struct {
 	wasLookupDenied bool
 }
 
-// isFinal reports whether the server has decided, as opposed to being busy or faulty.
-func (v verdict) isFinal() bool {
+// endsLogin reports whether the server has decided against a cached login, as opposed to being busy or faulty.
+func (v verdict) endsLogin() bool {
 	if v.response == nil {
-		return true
+		return false
 	}
 
 	status := v.response.status
@@ -88,13 +90,31 @@ func (c *cache) confirmLogin(r *http.Request, body []byte, e *entry) verdict {
 	if isNarrower || !grantsTheSame(secret.Auth, e.auth) {
 		return verdict{response: response}
 	}
-	if c.lookUp(r, e.tokenInfo()).isInvalidToken() {
+
+	fresh := e.tokenInfo()
+	fresh.Token = secret.Auth.ClientToken
+	if limitsOf(c.lookUp(r, e.tokenInfo())) != limitsOf(c.lookUp(r, fresh)) {
 		return verdict{response: response}
 	}
 
 	// If the token may not revoke itself, it expires unused.
-	c.sendAsToken(r, e.fullNamespace(), secret.Auth.ClientToken, http.MethodPut, "auth/token/revoke-self")
+	c.sendAsToken(r, fresh.Namespace, fresh.Token, http.MethodPut, "auth/token/revoke-self")
 	return verdict{mayServe: true}
+}
+
+// tokenLimits is what a lookup reveals, and a login's response does not.
+type tokenLimits struct {
+	status    int
+	isInvalid bool
+	settings  string
+}
+
+func limitsOf(lookup *bufferedResponse) tokenLimits {
+	var body struct{ Data map[string]any }
+	_ = json.Unmarshal(lookup.body.Bytes(), &body) // an error has no data
+
+	settings := []any{body.Data["bound_cidrs"], body.Data["explicit_max_ttl"], body.Data["period"], body.Data["type"]}
+	return tokenLimits{lookup.status, lookup.isInvalidToken(), fmt.Sprint(settings)}
 }
 
 func grantsTheSame(a, b *api.SecretAuth) bool {

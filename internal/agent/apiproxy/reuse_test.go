@@ -3,6 +3,7 @@ package apiproxy
 import (
 	"bytes"
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
 // Earlier releases stored all of these on disk, so the stored fields alone must decide.
@@ -108,5 +112,31 @@ func TestCheckDoesNotWaitForASealedServer(t *testing.T) {
 	got := c.confirm(httptest.NewRequest(http.MethodPut, "/v1/auth/approle/login", nil), nil, &entry{reuse: ifLoginSucceeds})
 	if !got.mayServe || attempts != 1 {
 		t.Errorf("served is %t, after %d attempts", got.mayServe, attempts)
+	}
+}
+
+func TestTemporaryDenialDoesNotTurnTheCheckOff(t *testing.T) {
+	isDisabled := false
+	counter := metrics.New(metrics.Options{}).Counter("cache")
+	c := newCache(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if isDisabled {
+			isDisabled = false // someone enables the entity right after this request
+			writeError(w, http.StatusForbidden, "permission denied")
+			return
+		}
+		w.WriteHeader(http.StatusOK)
+		io.WriteString(w, `{"lease_id":"db/creds/app/1"}`)
+	}), nil, counter, counter, hclog.NewNullLogger())
+	c.agentToken = func() remote.TokenInfo { return remote.TokenInfo{Token: "t", Policies: []string{"default"}} }
+	defer c.clear(clearRequest{Type: "all"})
+
+	for round := range 3 {
+		isDisabled = round > 0
+		r, w := httptest.NewRequest(http.MethodGet, "/v1/db/creds/app", nil), httptest.NewRecorder()
+		r.Header.Set("X-Vault-Token", "t")
+		c.ServeHTTP(w, r)
+		if w.Header().Get("X-Cache") == "HIT" {
+			t.Errorf("round %d: a disabled entity was served", round)
+		}
 	}
 }
