@@ -63,7 +63,6 @@ func auditDisableCommand() *command {
 		help: "Disables the audit device at a path. Its existing logs are not deleted.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
-			c.warnOfOuterSpace(c.args[0])
 			if err := client.Sys().DisableAuditWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError("Error disabling audit device", err)
 			}

@@ -65,7 +65,6 @@ func authDisableCommand() *command {
 		help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := authMountPath(c.args[0])
-			c.warnOfOuterSpace(c.args[0])
 			if err := client.Sys().DisableAuthWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling auth method at %s", path), err)
 			}

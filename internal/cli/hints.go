@@ -29,7 +29,7 @@ func withNextCommand(c *call, err error, advice, command, path string) error {
 	if strings.HasSuffix(err.Error(), gap) {
 		gap = ""
 	}
-	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), shellWord(path))
+	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), shellWord(exactSpelling(path)))
 }
 
 // adviseOnDenial adds the next step to the error of a request that was denied.

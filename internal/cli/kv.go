@@ -55,7 +55,7 @@ func (t kvTarget) requireV2(what string) error {
 		return nil
 	}
 	return usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %s\"",
-		what, cleanPath(t.mount), shellWord(cleanPath(t.mount)))
+		what, cleanPath(t.mount), shellWord(exactSpelling(cleanPath(t.mount))))
 }
 
 // resolveKV asks the server which engine the argument lies in, and splits it there.
@@ -160,7 +160,6 @@ type kvRequest func(ctx context.Context, c *call, client *api.Client, target kvT
 // on resolves the first argument and hands it to the body.
 func (r kvRequest) on(mount *string) action {
 	return request(func(ctx context.Context, c *call, client *api.Client) error {
-		c.warnOfOuterSpace(c.args[0])
 		target, err := resolveKV(ctx, c, client, *mount, c.args[0])
 		if err != nil {
 			return err

@@ -127,7 +127,6 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 		return err
 	}
 
-	c.warnOfOuterSpace(c.args[0])
 	secret, err := send(client.Logical(), ctx, path, data)
 	if err != nil {
 		printRefusal(c, secret)
@@ -205,7 +204,6 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 				if forcesNamespaceDeletion(path, query) {
 					alsoNeeds(c, path, "sudo")
 				}
-				c.warnOfOuterSpace(c.args[0])
 				secret, err := client.Logical().DeleteWithDataWithContext(ctx, path, query)
 				if err != nil {
 					printRefusal(c, secret)

@@ -194,7 +194,7 @@ func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*a
 		}
 	case "github":
 		if mount, _ := data["mount"].(string); mount != "" {
-			path = "auth/" + cleanPath(mount) + "/login"
+			path = "auth/" + cleanPath(strings.TrimSpace(mount)) + "/login"
 		}
 		delete(data, "mount")
 		given, _ := data["token"].(string)

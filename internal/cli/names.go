@@ -82,7 +82,7 @@ func shellWord(text string) string {
 	return "$'" + word.String() + "'"
 }
 
-// warnOfOuterSpace is for a command that would succeed with a stray space, but create a second entry or delete nothing.
+// warnOfOuterSpace is for a path that is taken exactly. If the space is a mistake, a deletion would succeed but delete nothing.
 func (sys IO) warnOfOuterSpace(arg string) {
 	if arg != strings.Trim(arg, " ") {
 		sys.complain(ansiYellow, "WARNING! The path "+strconv.Quote(arg)+" begins or ends with a space, which is part of the name.")

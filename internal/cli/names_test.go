@@ -97,6 +97,9 @@ func (t namesTest) actsOnlyOnTheNamedSecret(random *rand.Rand) {
 	}
 
 	for _, name := range names {
+		t.put(`{"k":"old"}`, "v2/"+name, "v1/f/"+name+"/"+name)
+	}
+	for _, name := range names {
 		t.succeed(t.pipe, "kv", "put", "-mount=v2", name, fmt.Sprintf("k=%x", name))
 		t.succeed(t.pipe, "write", "v1/f/"+name+"/"+name, fmt.Sprintf("k=%x", name))
 	}
@@ -116,10 +119,10 @@ func (t namesTest) actsOnlyOnTheNamedSecret(random *rand.Rand) {
 		t.expectField("v2/metadata/"+name, "max_versions", "7")
 		kv(name, "delete")
 		t.expect(treeMissing, "v2/"+name)
-		kv(name, "undelete", "-versions=1")
+		kv(name, "undelete", "-versions=2")
 		t.succeed(t.pipe, "kv", "mv", "v2/"+name, "v1/moved/")
 		t.expect(data(name), "v1/moved/"+name)
-		kv(name, "destroy", "-versions=1")
+		kv(name, "destroy", "-versions=2")
 		kv(name, "metadata", "delete")
 		t.expectField("v2/metadata/"+name, "", "null")
 
@@ -149,7 +152,7 @@ func (t namesTest) actsOnlyOnTheNamedMount() {
 
 func (t namesTest) showsNames() {
 	t.put(`{"k\u200b\u202e\u00a0\u001b":"v\u200b","k ":"v"}`, "v2/db ", "v1/db ", "v2/f\u3164'/a")
-	t.put(treeData, "v2/db")
+	t.put(treeData, "v2/db", "v1/twin ")
 
 	for line, want := range map[string]string{
 		"kv|get|v2/db ":               `"k\u200b\u202e\u00a0\x1b"    v` + "\u200b",
@@ -157,8 +160,8 @@ func (t namesTest) showsNames() {
 		"read|v1/db ":                 `"k "`,
 		"kv|get|v2/ none":             `No value found at "v2/data/ none"`,
 		"kv|delete|v2/none ":          `at: "v2/data/none "`,
-		"kv|put|v1/new |a=b":          `"v1/new " begins or ends with a space`,
-		"write|v1/new |a=b":           `"v1/new " begins or ends with a space`,
+		"kv|put|v1/twin |a=b":         `"v1/twin " begins or ends with a space`,
+		"write|v1/twin |a=b":          `"v1/twin " begins or ends with a space`,
 		"delete|v1/none ":             `"v1/none " begins or ends with a space`,
 		"auth|disable|none ":          `"none " begins or ends with a space`,
 		"kv|cp|v2/db|v2/db\u3164":     `-> "v2/db\u3164"`,

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -48,7 +49,7 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	case len(names) == 0:
 		return answerf("This cluster has no snapshot schedule, so nothing was backed up. "+
 			"To create one, see \"vault path-help %sconfig/NAME\"", snapshotAutoPath)
-	case cleanPath(names[0]) == "":
+	case cleanPath(strings.TrimSpace(names[0])) == "":
 		return usagef("NAME is empty: name a schedule, or leave the argument out")
 	}
 

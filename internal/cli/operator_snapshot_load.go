@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -168,7 +169,7 @@ Removes a loaded snapshot from the server. The command succeeds even if that sna
 		setup: func(f *flag.FlagSet) action {
 			f.Bool("force", false, "Accepted for compatibility: unloading never needs to be forced.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if cleanPath(c.args[0]) == "" {
+				if cleanPath(strings.TrimSpace(c.args[0])) == "" {
 					return usagef("The ID is empty: \"vault list %s\" prints the ID of the loaded snapshot", snapshotLoadPath)
 				}
 

@@ -214,7 +214,7 @@ func (c *call) bareClient() (*api.Client, error) {
 	client.SetToken("") // NewClient looks at the process's environment; call.token is what decides
 	client.ClearNamespace()
 	if o.namespace != "" {
-		client.SetNamespace(strings.Trim(o.namespace, "/"))
+		client.SetNamespace(strings.Trim(strings.TrimSpace(o.namespace), "/"))
 	}
 	client.SetMFACreds(slices.Concat(o.exportedMFA, o.mfa))
 	client.SetPolicyOverride(o.policyOverride)

@@ -142,7 +142,11 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		name, source = "", text
 	}
 	path, field, hasField := strings.Cut(source, "#")
-	path = cleanPath(path)
+	path, err := r.resolveSecretPath(ctx, path)
+	if err != nil {
+		return err
+	}
+
 	hasEmptyField := hasField && field == ""
 	if path == "" || hasEmptyField {
 		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)

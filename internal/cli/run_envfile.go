@@ -100,8 +100,8 @@ func parseFileValue(value string) (fileVariable, error) {
 		return fileVariable{value: literal}, nil
 	}
 
-	if match := secretReference().FindStringSubmatch(value); match != nil && cleanPath(match[1]) != "" {
-		return fileVariable{path: cleanPath(match[1]), field: match[2]}, nil
+	if match := secretReference().FindStringSubmatch(value); match != nil && cleanPath(strings.TrimSpace(match[1])) != "" {
+		return fileVariable{path: match[1], field: match[2]}, nil
 	}
 	if resemblesReference(value) {
 		return fileVariable{}, fmt.Errorf("this looks like a mistyped reference. The whole value must be vault:PATH#FIELD. "+
@@ -134,7 +134,12 @@ func (r *runner) addFileVariables(ctx context.Context, variables map[string]file
 			r.plainVariables[name] = variable.value
 			continue
 		}
-		if err := r.addField(ctx, name, variable.path, variable.field); err != nil {
+
+		path, err := r.resolveSecretPath(ctx, variable.path)
+		if err != nil {
+			return err
+		}
+		if err := r.addField(ctx, name, path, variable.field); err != nil {
 			return fmt.Errorf("%s: %w", variable.location, err)
 		}
 	}

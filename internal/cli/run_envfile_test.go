@@ -8,7 +8,7 @@ import (
 func TestParseFileValue(t *testing.T) {
 	valid := map[string]fileVariable{
 		"vault:secret/app#password":    {path: "secret/app", field: "password"},
-		"vault://secret/my app#a#b":    {path: "secret/my app", field: "a#b"},
+		"vault://secret/my app#a#b":    {path: "//secret/my app", field: "a#b"},
 		"vault:2024/app#key":           {path: "2024/app", field: "key"},
 		"literal:vault:secret/app#key": {value: "vault:secret/app#key"},
 		"literal:literal:":             {value: "literal:"},

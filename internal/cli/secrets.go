@@ -60,7 +60,6 @@ func secretsDisableCommand() *command {
 		help: "Disables the secrets engine at a path, revokes its leases and deletes all its data.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
-			c.warnOfOuterSpace(c.args[0])
 			if err := printingWarnings(c, client).Sys().UnmountWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling secrets engine at %s", path), err)
 			}

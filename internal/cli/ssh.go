@@ -104,7 +104,7 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 
 	hostMount := cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
 	wantsHostCA := hostMount != "" || c.given("host-key-mount-point")
-	s.hostMount = cleanPath(hostMount)
+	s.hostMount = cleanPath(cmp.Or(s.hostMount, strings.TrimSpace(hostMount)))
 	if wantsHostCA && s.hostMount == "" {
 		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: "+
 			"pass the path of the SSH engine that signs host keys, or leave it out", hostMount)

@@ -16,6 +16,7 @@ const app: Application = {
 
 test('shell quoting', () => {
   expect(cli({ ...source, path: 'a/b' })).toBe('vault kv get -mount=secret a/b')
+  expect(cli({ ...source, path: ' db ' })).toBe(`vault kv get -mount=secret '/ db /.'`)
   expect(cli({ ...source, kv: { mount: 'se cret/', v2: true }, path: "it's; rm $X" })).toBe(`vault kv get -mount='se cret' 'it'\\''s; rm $X'`)
 })
 

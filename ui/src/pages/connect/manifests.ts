@@ -11,8 +11,11 @@ const unicodeEscape = (char: string) => `\\u${char.charCodeAt(0).toString(16).pa
 const yaml = (text: string) =>
   /[\p{Cc}\u2028\u2029]/u.test(text) ? JSON.stringify(text).replace(/[\p{Cc}\u2028\u2029]/gu, unicodeEscape) : `'${text.replaceAll("'", "''")}'`
 
+/** Quotes a path so that the CLI cannot ignore a space at one of its ends. */
+const exactPath = (path: string) => shellQuote(path.replace(/^ /, '/ ').replace(/ $/, ' /.'))
+
 export const cli = ({ kv, path, namespace }: Source) =>
-  `${vaultCommand('kv get', namespace)} -mount=${shellQuote(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${shellQuote(path)}`
+  `${vaultCommand('kv get', namespace)} -mount=${exactPath(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${exactPath(path)}`
 
 export const curl = ({ kv, path, namespace }: Source, address: string) =>
   `curl -H "X-Vault-Token: $VAULT_TOKEN"${namespace && ` -H ${shellQuote(`X-Vault-Namespace: ${namespace}`)}`} ${shellQuote(`${address}/v1/${encodePath(at.data(kv, path))}`)}`
