@@ -212,10 +212,8 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 	}
 	carried := &call{screen: screen{sys, opts}, words: strings.Fields(path), args: flags.Args(), flags: flags}
 	stopStatus := showStatus(carried, c.activity, c.status)
-	err = carried.resolvePathArguments(ctx)
-	if err == nil {
-		err = printInterceptedRequest(ctx, carried, body(ctx, carried))
-	}
+	carried.resolvePathArguments(ctx)
+	err = printInterceptedRequest(ctx, carried, body(ctx, carried))
 	stopStatus()
 	sys.advice = carried.advice
 	return report(sys, adviseOnDenial(carried, err))

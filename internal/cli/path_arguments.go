@@ -2,86 +2,62 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
+
+// removalPath matches the writes that delete or revoke what their path names.
+var removalPath = lazyregexp.New(`/(delete|destroy|revoke-prefix|revoke-force)/`)
 
 // resolvePathArguments decides, before a command runs, whether a space at either end of a path is part of the name.
 // Vault's CLI trims it and scripts rely on that, but "db" and "db " can both exist. Arguments that are not named here are exact.
-func (c *call) resolvePathArguments(ctx context.Context) error {
-	r := &pathResolver{call: c}
-	switch command := strings.Join(c.words[1:], " "); command {
-	case "delete", "kv delete", "kv destroy", "kv metadata delete", "secrets disable", "auth disable", "audit disable":
+func (c *call) resolvePathArguments(ctx context.Context) {
+	switch strings.Join(c.words[1:], " ") {
+	case "delete", "kv delete", "kv destroy", "kv metadata delete", "kv mv", "recover", "secrets disable", "auth disable", "audit disable":
 		c.warnOfOuterSpace(c.flagText("mount"))
 		c.warnOfOuterSpace(c.args[0])
-	case "kv mv":
-		c.warnOfOuterSpace(c.flagText("mount"))
 	case "secrets move", "auth move":
 		c.warnOfOuterSpace(c.args[0])
-		r.arg(ctx, 1, r.mountEntry(command))
+		c.args[1] = c.trimPath(c.args[1])
 
-	case "read":
-		r.arg(ctx, 0, r.apiEntry)
-	case "list", "scan":
-		r.arg(ctx, 0, r.apiFolder)
-	case "write", "patch", "transit import", "transit import-version":
-		r.overwrites = true
-		r.arg(ctx, 0, r.apiEntry)
+	case "read", "write", "patch", "list", "scan":
+		if removalPath().MatchString(c.args[0]) {
+			c.warnOfOuterSpace(c.args[0])
+			return
+		}
+		c.args[0] = c.resolveSecretPath(ctx, c.args[0])
+	case "kv get", "kv put", "kv patch", "kv rollback", "kv undelete", "kv metadata get", "kv metadata put", "kv metadata patch",
+		"policy explain", "policy who":
+		c.trimFlags("mount")
+		c.args[0] = c.resolveSecretPath(ctx, c.args[0])
 
-	case "kv get", "kv metadata get":
-		r.flag(ctx, "mount", r.mount)
-		r.arg(ctx, 0, r.kvEntry)
-	case "kv put", "kv patch", "kv rollback", "kv undelete", "kv metadata put", "kv metadata patch":
-		r.overwrites = true
-		r.flag(ctx, "mount", r.mount)
-		r.arg(ctx, 0, r.kvEntry)
-	case "kv list":
-		r.flag(ctx, "mount", r.mount)
-		if c.flagText("recursive") != "true" {
-			r.arg(ctx, 0, r.kvFolder)
+	case "kv list", "kv stale":
+		c.trimFlags("mount")
+		if len(c.args) > 0 && c.flagText("recursive") != "true" {
+			c.args[0] = c.resolveSecretPath(ctx, c.args[0])
 		}
 	case "kv cp", "kv edit", "kv diff":
-		r.overwrites = command != "kv diff"
-		r.flag(ctx, "mount", r.mount)
-	case "kv stale", "policy explain", "policy who":
-		r.flag(ctx, "mount", r.mount)
-		r.arg(ctx, 0, r.entryOrFolder)
-	case "recover":
-		r.overwrites = c.flagText("dry-run") != "true"
-		r.flag(ctx, "mount", r.mount)
-		r.flag(ctx, "from", r.recoverable)
-		if c.given("from") {
-			r.arg(ctx, 0, r.liveEntry)
-		} else {
-			r.arg(ctx, 0, r.recoverable)
+		c.trimFlags("mount")
+	case "secrets enable", "auth enable", "audit enable", "login":
+		c.trimFlags("path")
+	case "ssh":
+		c.trimFlags("mount-point", "host-key-mount-point")
+	case "path-help", "secrets tune", "auth tune", "kv enable-versioning", "transit import", "transit import-version":
+		c.args[0] = c.trimPath(c.args[0])
+	case "pki health-check", "pki verify-sign", "pki list-intermediates", "pki issue", "pki reissue":
+		for i, arg := range c.args {
+			if isData := strings.ContainsAny(arg, "=@"); !isData {
+				c.args[i] = c.trimPath(arg)
+			}
 		}
 	case "agent generate-config":
 		paths := *c.flags.Lookup("path").Value.(*values)
 		for i := range paths {
-			paths[i] = r.resolve(ctx, paths[i], r.kvEntry)
+			paths[i] = c.resolveSecretPath(ctx, paths[i])
 		}
-
-	case "secrets enable", "auth enable":
-		r.flag(ctx, "path", r.mountEntry(command))
-	case "secrets tune", "auth tune", "kv enable-versioning":
-		r.overwrites = true
-		r.arg(ctx, 0, r.mountEntry(command))
-	case "ssh":
-		r.flag(ctx, "mount-point", r.mount)
-		r.flag(ctx, "host-key-mount-point", r.mount)
-	case "pki health-check", "pki verify-sign", "pki list-intermediates", "pki issue", "pki reissue":
-		for i, arg := range c.args {
-			if isData := strings.ContainsAny(arg, "=@"); !isData {
-				r.arg(ctx, i, r.apiEntry)
-			}
-		}
-
-	case "login", "audit enable": // there is no token to check with, or no existing entry to reach
-		return c.flags.Lookup("path").Value.Set(strings.TrimSpace(c.flagText("path")))
-	case "path-help", "token capabilities": // the response would be the same
-		last := len(c.args) - 1
-		c.args[last] = strings.TrimSpace(c.args[last])
 	}
-	return r.err
 }
 
 // flagText returns a flag's value, or "" if the command has no such flag.
@@ -92,54 +68,77 @@ func (c *call) flagText(name string) string {
 	return ""
 }
 
-// A pathLookup reports whether a path is meant exactly, which is usually whether it exists. It has no side effects.
-// An error means that it cannot tell.
-type pathLookup func(ctx context.Context, path string) (bool, error)
-
-// pathResolver chooses between the exact and the trimmed spelling of a command's paths.
-type pathResolver struct {
-	*call
-	pathProbe
-	overwrites bool  // a wrong guess could replace data
-	err        error // ends the command
-}
-
-func (r *pathResolver) arg(ctx context.Context, i int, isExact pathLookup) {
-	if i < len(r.args) {
-		r.args[i] = r.resolve(ctx, r.args[i], isExact)
+func (c *call) trimFlags(names ...string) {
+	for _, name := range names {
+		if c.given(name) {
+			_ = c.flags.Set(name, c.trimPath(c.flagText(name))) // any text is valid
+		}
 	}
 }
 
-func (r *pathResolver) flag(ctx context.Context, name string, isExact pathLookup) {
-	given := r.flagText(name)
-	if path := r.resolve(ctx, given, isExact); path != given {
-		r.err = r.flags.Set(name, path)
-	}
+func hasTrimmableSpace(path string) bool {
+	return cleanPath(path) != cleanPath(strings.TrimSpace(path))
 }
 
-// resolve returns arg, or arg without white space at its ends. It sends requests only if those are different paths.
-func (r *pathResolver) resolve(ctx context.Context, arg string, isExact pathLookup) string {
-	trimmed := strings.TrimSpace(arg)
-	if r.err != nil || cleanPath(arg) == cleanPath(trimmed) {
-		return arg
-	}
-	if r.err = r.connect(r.call); r.err != nil {
-		return arg
+func (c *call) trimPath(path string) string {
+	if !hasTrimmableSpace(path) {
+		return path
 	}
 
-	exact, err := isExact(ctx, cleanPath(arg))
-	if exact {
-		r.warnOfOuterSpace(arg)
-		return arg
+	c.complain(ansiYellow, "WARNING! Ignoring the space at an end of a path. If it is part of the name, write "+shellWord(exactSpelling(path)))
+	return strings.TrimSpace(path)
+}
+
+// resolveSecretPath is trimPath, unless a KV secret or folder has exactly that name. Only a path with such a space costs requests.
+func (c *call) resolveSecretPath(ctx context.Context, path string) string {
+	if hasTrimmableSpace(path) && c.existsInKV(ctx, cleanPath(c.flagText("mount")+"/"+cleanPath(path))) {
+		c.warnOfOuterSpace(path)
+		return path
+	}
+	return c.trimPath(path)
+}
+
+// existsInKV reports whether the token can see path in a KV engine. It reads from no other engine, where that could create credentials.
+func (c *call) existsInKV(ctx context.Context, path string) bool {
+	client, err := c.client()
+	if err != nil {
+		return false // the command reports it
+	}
+	client.SetOutputCurlString(false)
+	client.SetOutputPolicy(false)
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" })
+	client.SetMFACreds(nil) // a passcode works only once
+
+	mount, err := preflight(ctx, client, path)
+	if err != nil || mount == nil {
+		return false
+	}
+	if strings.HasPrefix(stringField(mount, "path"), " ") {
+		return true // the space belongs to the mount
+	}
+	if !slices.Contains([]string{"kv", "generic", "cubbyhole", "ns_cubbyhole"}, stringField(mount, "type")) {
+		return false
 	}
 
-	spellings := "Write " + shellWord(trimmed) + " for the name without the space, or " + shellWord(exactSpelling(arg)) + " for the name with it."
-	if err != nil && r.overwrites && !r.options.policy {
-		r.err = answerf("Nothing was written, because it is unclear whether the space at an end of %q is part of the name. %s\n\n%w", arg, spellings, err)
-		return arg
+	candidates := []string{path}
+	options, _ := mount.Data["options"].(map[string]any)
+	if options["version"] == "2" {
+		target := kvTarget{mount: stringField(mount, "path"), v2: true}
+		target.key = strings.TrimPrefix(path, target.mount)
+		candidates = []string{target.path("metadata"), target.path("data")}
+		if c.words[1] != "kv" { // the path may already have a section
+			candidates = append(candidates, path)
+		}
 	}
-	r.complain(ansiYellow, "WARNING! Ignoring the space at an end of a path. "+spellings)
-	return trimmed
+
+	read := client.Logical().ReadWithContext
+	if takesFolder := slices.Contains([]string{"list", "scan", "stale"}, c.words[len(c.words)-1]); takesFolder {
+		read = client.Logical().ListWithContext
+	}
+	return slices.ContainsFunc(candidates, func(candidate string) bool {
+		secret, err := read(ctx, candidate)
+		return err == nil && secret != nil && len(secret.Data) > 0
+	})
 }
 
 // exactSpelling returns a spelling of path that no command trims. A final slash alone would make it a folder for some commands.
@@ -152,11 +151,4 @@ func exactSpelling(path string) string {
 		path += "/."
 	}
 	return path
-}
-
-// resolveSecretPath is for the paths of "run", which are parts of flags and of files.
-func (c *call) resolveSecretPath(ctx context.Context, path string) (string, error) {
-	r := &pathResolver{call: c}
-	path = r.resolve(ctx, path, r.entry)
-	return cleanPath(path), r.err
 }

@@ -79,17 +79,17 @@ func (t namesTest) prefersExistingNames() {
 	t.put(treeData, "v2/db", "v2/dir/other", "v1/db")
 
 	for _, step := range [][2]string{
-		{"kv|get|-mount=v1 |db", "exact"},
+		{"kv|get|-mount=v1 /|db", "exact"},
 		{"kv|put| v1/db|k=new", "to:  v1/db"},
 		{"kv|list|v2/dir ", "inner"},
 		{"read|v2/data/db ", "exact"},
-		{"read|-field=name|identity/entity/name/ada ", "ada "},
+		{"read|-field=name|identity/entity/name/ada /.", "ada "},
 		{"kv|put|-wrap-ttl=1m|v2/db |k=exact", "wrapping_token"},
 		{"kv|put|-output-curl-string|v2/db |k=x", "/v1/v2/data/db%20"},
 		{"kv|put|-output-policy|v2/db |k=x", `path "v2/data/db "`},
 		{"kv|put|-mount=/ v1|/ ui /.|k=x", "to:  v1/ ui \n"},
 		{"kv|put|v2/new /.|k=x", "v2/data/new \n"},
-		{"secrets|tune|-description=x|v1 ", "at: v1 /"},
+		{"secrets|tune|-description=x|v1 /", "at: v1 /"},
 		{"run|-mask|-env=K=v2/db #k|sh|-c|test $K = exact", ""},
 		{"secrets|disable|v1 ", ""},
 		{"secrets|disable| v1", ""},
@@ -111,7 +111,7 @@ func (t namesTest) deletesExactly() {
 		t.expectOutput(line, 2, "which is part of the name")
 	}
 
-	t.expectOutput("recover|v2/db ", 2, "'v2/db /.'")
+	t.expectOutput("recover|v2/db ", 1, "which is part of the name")
 	t.expect(treeData, "v2/db", "v1/db")
 }
 
@@ -133,7 +133,7 @@ func (t namesTest) resolvesWithNarrowRights() {
 	t.expectOutput("secrets|tune|-description=x|v1 ", 0, "at: v1/")
 
 	t.login("v2/data/* create update")
-	t.expectOutput("kv|put|v2/db |k=x", 2, "Write v2/db for the name without the space, or 'v2/db /.' for the name with it")
+	t.expectOutput("kv|put|v2/app |k=x", 0, "If it is part of the name, write 'v2/app /.'")
 	t.expectOutput("kv|put|-output-policy|v2/app |k=x", 0, `path "v2/data/app"`)
 	t.expect(`{"k":"exact"}`, "v2/db ")
 	t.expectOutput("kv|put|v2/db /.|k=x", 0, "v2/data/db \n")

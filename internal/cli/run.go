@@ -142,11 +142,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		name, source = "", text
 	}
 	path, field, hasField := strings.Cut(source, "#")
-	path, err := r.resolveSecretPath(ctx, path)
-	if err != nil {
-		return err
-	}
-
+	path = cleanPath(r.resolveSecretPath(ctx, path))
 	hasEmptyField := hasField && field == ""
 	if path == "" || hasEmptyField {
 		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)

@@ -135,10 +135,7 @@ func (r *runner) addFileVariables(ctx context.Context, variables map[string]file
 			continue
 		}
 
-		path, err := r.resolveSecretPath(ctx, variable.path)
-		if err != nil {
-			return err
-		}
+		path := cleanPath(r.resolveSecretPath(ctx, variable.path))
 		if err := r.addField(ctx, name, path, variable.field); err != nil {
 			return fmt.Errorf("%s: %w", variable.location, err)
 		}

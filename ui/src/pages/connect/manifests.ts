@@ -12,7 +12,7 @@ const yaml = (text: string) =>
   /[\p{Cc}\u2028\u2029]/u.test(text) ? JSON.stringify(text).replace(/[\p{Cc}\u2028\u2029]/gu, unicodeEscape) : `'${text.replaceAll("'", "''")}'`
 
 /** Quotes a path so that the CLI cannot ignore a space at one of its ends. */
-const exactPath = (path: string) => shellQuote(path.replace(/^ /, '/ ').replace(/ $/, ' /.'))
+const exactPath = (path: string) => shellQuote(path.replace(/^[\s\u0085]/, '/$&').replace(/[\s\u0085]$/, '$&/.'))
 
 export const cli = ({ kv, path, namespace }: Source) =>
   `${vaultCommand('kv get', namespace)} -mount=${exactPath(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${exactPath(path)}`
