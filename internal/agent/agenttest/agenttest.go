@@ -81,6 +81,14 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 	}
 }
 
+// Leased adds a lease of ttl seconds to a certificate.
+func Leased(certificate Response, ttl int64) Response {
+	return func() (int, any) {
+		status, body := certificate()
+		return status, object{"lease_id": rand.Text(), "lease_duration": ttl, "data": body.(object)["data"]}
+	}
+}
+
 // Faults returns the standard list of faults. The agent, CSI and operator tests all use this list.
 func Faults() []Fault {
 	const (
@@ -105,6 +113,11 @@ func Faults() []Fault {
 		certificate("with a TTL of one second", Certificate(-30*time.Second, time.Second), throttled),
 		certificate("that ends before it begins", Certificate(time.Hour, -time.Hour), throttled),
 		certificate("that is not PEM", fixed(200, `{"data":{"certificate":"x"}}`), throttled),
+		certificate("with a lease of one second", Leased(Certificate(0, time.Hour), 1), throttled),
+		{
+			Name: "leased certificate with a token of one second", Secret: Leased(Certificate(0, time.Hour), 3600), Login: token(1, false),
+			Write: true, Certificate: true, MaxLogins: logins, MaxSecrets: logins,
+		},
 		{Name: "lease of zero", Secret: Lease(0, false)},
 		{Name: "lease of one second", Secret: Lease(1, false), MaxSecrets: throttled},
 		{Name: "negative lease", Secret: Lease(-1, true)},
@@ -164,7 +177,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.Contains(path, "/renew"), strings.HasSuffix(path, "/lookup-self"):
 		respond = s.Renew
 		count = &s.renewals
-	case strings.HasPrefix(path, "/v1/sys/"), strings.HasPrefix(path, "/v1/auth/"):
+	case strings.HasPrefix(path, "/v1/sys/"), strings.HasPrefix(path, "/v1/auth/"), strings.Contains(path, "/cert/"):
 		healthy = fixed(404, `{"errors":[]}`)
 	default:
 		respond = s.Secret

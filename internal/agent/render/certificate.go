@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/operator/throttle"
 )
 
 // errUnusable is permanent (see IsPermanent) so that the store does not retry quickly. Each retry may issue another
@@ -24,55 +25,90 @@ import (
 var errUnusable = errors.New("the response is not a usable certificate")
 
 // refreshCertificate supplies a certificate to the templates, and blocks until the certificate is due for replacement. The first
-// call reuses the certificate in the template's files if it is still valid. Logging in again does not replace the certificate.
-func (s *Store) refreshCertificate(client *api.Client, src *source) error {
+// call reuses the certificate in the template's files if it is still valid. Logging in again replaces only a certificate with a
+// lease, which the server revokes when the previous token expires.
+func (s *Store) refreshCertificate(client *api.Client, src *source, tokenChanged <-chan struct{}) error {
 	pems, due := s.existingCertificate(src) // a due time that is zero or past means that a new certificate is needed
+	current := issuedValue{value: pems, due: due}
 	reused := time.Until(due) > 0
-	if inherited, ok := s.takeInherited(src, ""); ok {
-		pems, due = inherited.value.(dependency.PemEncoded), inherited.due
-	} else if reused {
+
+	inherited, usable := s.takeInherited(src, client.Token())
+	switch {
+	case usable:
+		current = inherited
+	case inherited.token != "":
+		current.due = time.Time{} // its lease belongs to the previous token
+	case reused:
 		if isFromOtherMount(src.ctx, client, src.path, pems) || isRevoked(src.ctx, client, src.path, pems) {
-			due = time.Time{}
-			reused = false
+			current.due = time.Time{}
 		}
 	}
 
-	if time.Until(due) <= 0 {
-		secret, err := client.Logical().WriteWithContext(src.ctx, src.path, src.requestBody(false))
+	if time.Until(current.due) <= 0 {
+		issued, err := s.issueCertificate(client, src)
 		if err != nil {
 			return err
 		}
-		src.issues.Record()
-		if secret == nil {
-			return notFoundError{src.path}
-		}
-
-		var leaf *x509.Certificate
-		pems, leaf, err = parsePEM(pemBundle(secret))
-		if err != nil {
-			return fmt.Errorf("%w: %w", errUnusable, err)
-		}
-
-		// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
-		lifetime := min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))
-		due = time.Now().Add(s.replaceAfter(lifetime))
+		current = issued
+		reused = false
 	}
-	s.publishIssued(src, issuedValue{value: pems, due: due})
+	s.publishIssued(src, current)
 
-	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
-	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
-	backoff := remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}
-	for reused && time.Until(due) > 0 {
-		if !timing.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) {
-			return nil
-		}
-		if isRevoked(src.ctx, client, src.path, pems) {
-			return nil
-		}
+	switch {
+	case current.token != "":
+		s.watchCertificate(client, src, current, tokenChanged)
+	case reused:
+		// It may have a lease that belongs to the previous agent's token. The server revokes a token's leases in the background, possibly
+		// after the first check.
+		s.watchCertificate(client, src, current, nil)
+	default:
+		timing.Sleep(src.ctx, time.Until(current.due))
 	}
-
-	timing.Sleep(src.ctx, time.Until(due))
 	return nil
+}
+
+func (s *Store) issueCertificate(client *api.Client, src *source) (issuedValue, error) {
+	secret, err := client.Logical().WriteWithContext(src.ctx, src.path, src.requestBody(false))
+	if err != nil {
+		return issuedValue{}, err
+	}
+	src.issues.Record()
+	if secret == nil {
+		return issuedValue{}, notFoundError{src.path}
+	}
+
+	pems, leaf, err := parsePEM(pemBundle(secret))
+	if err != nil {
+		return issuedValue{}, fmt.Errorf("%w: %w", errUnusable, err)
+	}
+
+	// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
+	lifetime := min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))
+	issued := issuedValue{value: pems}
+	if secret.LeaseID != "" {
+		issued.token = client.Token()
+		lifetime = min(lifetime, orNever(throttle.Seconds(secret.LeaseDuration)))
+	}
+	issued.due = time.Now().Add(s.replaceAfter(lifetime))
+	return issued, nil
+}
+
+// watchCertificate blocks until a certificate is due or revoked, tokenChanged is closed, or the source is stopped.
+func (s *Store) watchCertificate(client *api.Client, src *source, current issuedValue, tokenChanged <-chan struct{}) {
+	backoff := remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}
+	for time.Until(current.due) > 0 {
+		select {
+		case <-time.After(min(backoff.Next(), time.Until(current.due))):
+		case <-tokenChanged:
+			return
+		case <-src.ctx.Done():
+			return
+		}
+
+		if isRevoked(src.ctx, client, src.path, current.value.(dependency.PemEncoded)) {
+			return
+		}
+	}
 }
 
 // replaceAfter returns how long to use a non-renewable secret with the given lifetime before replacing it.

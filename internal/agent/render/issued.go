@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// issuedValue is a value that a write request created, such as a certificate or a secret ID. The value has no lease. The agent keeps
+// issuedValue is a value that a write request created, such as a certificate or a secret ID. The agent does not renew it, and keeps
 // it across a configuration reload.
 type issuedValue struct {
 	value any
@@ -42,7 +42,8 @@ func (s *Store) takeInherited(src *source, token string) (issuedValue, bool) {
 	delete(s.issued, src.key())
 
 	sameToken := subtle.ConstantTimeCompare([]byte(inherited.token), []byte(token)) == 1
-	return inherited, sameToken && time.Now().Before(inherited.due)
+	fitsToken := inherited.token == "" || sameToken
+	return inherited, fitsToken && time.Now().Before(inherited.due)
 }
 
 func (s *Store) publishIssued(src *source, created issuedValue) {

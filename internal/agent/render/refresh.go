@@ -27,7 +27,7 @@ func (s *Store) refresh(token string, src *source, tokenChanged <-chan struct{})
 	}
 
 	if src.kind == certificate {
-		return s.refreshCertificate(client, src)
+		return s.refreshCertificate(client, src, tokenChanged)
 	}
 
 	if inherited, ok := s.takeInherited(src, client.Token()); ok {
