@@ -8,7 +8,7 @@
 //
 //   - gets its login from vaultauth.Resolver.Login, and never builds one;
 //   - asks the server in vaultclient.Pool.Do only, and retries nothing itself: Do fails at once while the server is out;
-//   - sets Login.Leases before it takes anything with a lease, and issues anew when Client.LoginID has changed;
+//   - records Client.LeaseOwner with a lease, and replaces the lease when Client.KeepLeaseOwner returns 0;
 //   - notes the time before it reads, and calls instant.Watcher.Follow with it and with the paths that it read;
 //   - has the server told, where that is on, by consumers.Reporter.Tell;
 //   - reports by condition.Reporter, and ends with instant.Watcher.Next, with the Problem or one with the same Cause: that

@@ -93,6 +93,15 @@ type VaultPKISecretStatus struct {
 	// LastRotation is when the certificate was issued, in Unix seconds.
 	// +optional
 	LastRotation int64 `json:"lastRotation,omitempty"`
+	// Leased is true if the certificate has a lease, because its role sets generate_lease. It is unset if that is unknown.
+	// +optional
+	Leased *bool `json:"leased,omitempty"`
+	// LeaseDuration is the TTL of the certificate's lease, in seconds.
+	// +optional
+	LeaseDuration int `json:"leaseDuration,omitempty"`
+	// VaultClientMeta identifies the login that owns the lease.
+	// +optional
+	VaultClientMeta VaultClientMeta `json:"vaultClientMeta,omitzero"`
 }
 
 // VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes Secret, and replaces the certificate before it

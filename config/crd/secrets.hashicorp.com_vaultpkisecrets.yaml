@@ -503,6 +503,14 @@ spec:
                   nothing changes, the operator updates the field only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
+              leaseDuration:
+                description: LeaseDuration is the TTL of the certificate's lease,
+                  in seconds.
+                type: integer
+              leased:
+                description: Leased is true if the certificate has a lease, because
+                  its role sets generate_lease. It is unset if that is unknown.
+                type: boolean
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
                   It is set only if the next check is more than a minute away.
@@ -572,6 +580,24 @@ spec:
                   Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token is not allowed to
                   subscribe to events, or if the server does not support events.
                 type: string
+              vaultClientMeta:
+                description: VaultClientMeta identifies the login that owns the lease.
+                properties:
+                  accessor:
+                    description: |-
+                      Accessor is the token accessor. After a restart, the operator uses the accessor to renew the token. The accessor by
+                      itself grants no access.
+                    type: string
+                  cacheKey:
+                    description: CacheKey is unused. It exists for compatibility with
+                      older manifests.
+                    type: string
+                  id:
+                    description: |-
+                      ID changes when the operator logs in again. A new ID means that the previous token's leases have expired or will expire
+                      soon.
+                    type: string
+                type: object
             type: object
         required:
         - spec

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	vault "github.com/hashicorp/vault/api"
@@ -209,6 +210,7 @@ type Client struct {
 	accessor    string
 	full        time.Duration // that a new login lives
 	limitedUses bool
+	leased      *atomic.Bool // the session's
 }
 
 // LoginID tells one login from the next. It is not secret, and never empty. What was leased under another one has ended

@@ -117,7 +117,7 @@ func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *
 		var refused *Refused
 		again := attempt == 0 && errors.As(err, &refused) && refused.Status == http.StatusForbidden &&
 			(refused.BadToken() || time.Since(s.created) >= reloginAfter)
-		if again && login.Leases && !refused.BadToken() {
+		if again && s.hasLeases() && !refused.BadToken() {
 			p.sessions.release(s, false)
 			return p.breakers.suspect(ctx, login.Server, p.beside(ctx, s, work, err))
 		}
@@ -151,6 +151,7 @@ func (p *Pool) client(s *session) *Client {
 		accessor:    s.accessor,
 		full:        s.initialTTL,
 		limitedUses: s.limitedUses,
+		leased:      &s.leased,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	vault "github.com/hashicorp/vault/api"
@@ -19,7 +20,7 @@ const (
 	logoutTimeout = 5 * time.Second
 )
 
-// session is one login. sessionCache.mu guards every field except client, login, id, accessor, state, created and limitedUses.
+// session is one login. sessionCache.mu guards every field except client, login, id, accessor, state, created, limitedUses and leased.
 type session struct {
 	client         *vault.Client
 	login          Login
@@ -37,7 +38,8 @@ type session struct {
 	worked         bool      // a request with its token has succeeded
 	retired        bool      // removed from byKey; logged out when its last user releases it
 
-	limitedUses bool // the token has num_uses
+	limitedUses bool        // the token has num_uses
+	leased      atomic.Bool // see Client.LeaseOwner
 }
 
 // needsRenewal reports whether two thirds of the TTL have passed. The caller holds sessionCache.mu.
@@ -202,7 +204,7 @@ func (ss *sessionCache) dueForRenewal() (due []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	for _, s := range ss.byKey {
-		isNeeded := s.users > 0 || s.login.Leases
+		isNeeded := s.users > 0 || s.hasLeases()
 		if isNeeded && s.needsRenewal() {
 			due = append(due, s)
 		}
@@ -295,7 +297,7 @@ func (ss *sessionCache) takeIdle(all bool) (unused []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	maps.DeleteFunc(ss.byKey, func(_ LoginKey, s *session) bool {
-		isIdle := s.users <= 0 && !s.login.Leases && time.Since(s.used) >= idleSession
+		isIdle := s.users <= 0 && !s.hasLeases() && time.Since(s.used) >= idleSession
 		if !all && !isIdle {
 			return false
 		}
@@ -335,7 +337,7 @@ func (ss *sessionCache) loginCount() int {
 
 // logout revokes the session's token, unless it has leases. A token that is not revoked expires with its TTL.
 func logout(s *session) {
-	if s.login.Leases {
+	if s.hasLeases() {
 		return // its leases must outlive this process
 	}
 	revoke(s)

@@ -6,7 +6,6 @@ package vaultdynamicsecret
 import (
 	"context"
 	"errors"
-	"math"
 	"net/http"
 	"strings"
 	"time"
@@ -117,15 +116,10 @@ func (k *Kind) login(ctx context.Context, vds *v1beta1.VaultDynamicSecret) (vaul
 	return login, err
 }
 
-// keepLogin sees that the login lives on that holds the lease, for a lease ends with it, and says for how long. The pool
-// renews the present login; one of before the operator's restart is renewed here. 0: it has ended.
-func (k *Kind) keepLogin(ctx context.Context, login vaultclient.Login, holds v1beta1.VaultClientMeta) (lives time.Duration, err error) {
+// keepLogin runs Client.KeepLeaseOwner.
+func (k *Kind) keepLogin(ctx context.Context, login vaultclient.Login, owner v1beta1.VaultClientMeta) (lives time.Duration, err error) {
 	err = k.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) (err error) {
-		if client.LoginID() == holds.ID {
-			lives = math.MaxInt64
-			return nil
-		}
-		lives, err = client.KeepAlive(ctx, holds.Accessor)
+		lives, err = client.KeepLeaseOwner(ctx, owner)
 		return err
 	})
 	return lives, err

@@ -140,5 +140,5 @@ func goodFor(pki *v1beta1.VaultPKISecret, intact bool, offset time.Duration, now
 	if whole := end.Sub(start); offset <= 0 || offset >= whole { // an offset as long as its time would replace it without end
 		offset = whole / 10
 	}
-	return min(max(end.Add(-offset).Sub(now), 0), longest)
+	return min(max(end.Add(-offset).Sub(now), 0), longest, leaseGoodFor(status, now))
 }

@@ -78,6 +78,11 @@ func TestGoodFor(t *testing.T) {
 		pki.Status.SerialNumber, pki.Status.LastRotation, pki.Status.Expiration = "01", start, end
 		return pki
 	}
+	leased := func(seconds int) *v1beta1.VaultPKISecret {
+		pki := of(10_000, 13_600)
+		pki.Status.LeaseDuration = seconds
+		return pki
+	}
 	for name, test := range map[string]struct {
 		pki    *v1beta1.VaultPKISecret
 		intact bool
@@ -90,6 +95,8 @@ func TestGoodFor(t *testing.T) {
 		"with an offset":                {of(10_000, 13_600), true, 10 * time.Minute, 50 * time.Minute},
 		"an offset as long as its time": {of(10_000, 13_600), true, time.Hour, 54 * time.Minute},
 		"due":                           {of(6_400, 10_100), true, 10 * time.Minute, 0},
+		"a lease as long":               {leased(3599), true, time.Minute, 59 * time.Minute},
+		"a shorter lease":               {leased(600), true, time.Minute, 9 * time.Minute},
 		"years":                         {of(10_000, 100_000_000), true, 0, longest},
 	} {
 		if got := goodFor(test.pki, test.intact, test.offset, now); got != test.want {

@@ -5,6 +5,7 @@ package vaultpkisecret
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -41,7 +42,7 @@ func (k *Kind) Spec(pki *v1beta1.VaultPKISecret) (syncer.Spec, error) {
 	return syncer.Spec{
 		AuthRef: pki.Spec.VaultAuthRef, Restarts: pki.Spec.RolloutRestartTargets, Restart: pki.Spec.RestartPolicy,
 		Costly: true, Finalize: pki.Spec.Revoke || pki.Spec.Clear, Clear: pki.Spec.Clear,
-		Fallback: longest,
+		Fallback: longest, Bound: mayBeLeased(&pki.Status),
 	}.Into(Name, pki, pki.Spec.Destination), errors.Join(err, checkPaths(&pki.Spec))
 }
 
@@ -52,18 +53,61 @@ func (k *Kind) Read(ctx context.Context, pki *v1beta1.VaultPKISecret, held synce
 		return nil, err
 	}
 	pki.Status.LastGeneration = pki.Generation
-	path := issuePath(&pki.Spec)
+	wait := goodFor(pki, held.Intact, offset, time.Now())
+
 	login, err := k.Auths.Login(ctx, pki.Namespace, pki.Spec.VaultAuthRef, "")
-	use := &consumers.Use{Login: login, Namespace: pki.Spec.Namespace, Paths: []string{path}}
-	if err != nil {
-		use = nil // a certificate that is good needs no login
-	}
-	if wait := goodFor(pki, held.Intact, offset, time.Now()); wait > 0 {
-		return &syncer.Content{Version: pki.Status.SecretVersion, Path: path, Says: says(pki.Status.SerialNumber, path), Next: wait, Use: use}, nil
-	}
-	if err != nil {
+	needsServer := wait == 0 || isLeased(&pki.Status)
+	if err != nil && needsServer {
 		return nil, err
 	}
+	if err != nil {
+		return describe(pki, nil, wait), nil
+	}
+	if wait == 0 {
+		return k.issue(ctx, login, pki, held, offset, false)
+	}
+	if !mayBeLeased(&pki.Status) {
+		return describe(pki, &login, wait), nil
+	}
+
+	check, err := k.checkLease(ctx, login, pki)
+	if err != nil && needsServer {
+		return nil, err
+	}
+	if err != nil {
+		check.wait = revocationInterval // most such certificates have no lease, and stay valid during an outage
+	}
+	if check.wait > 0 {
+		return describe(pki, &login, min(wait, check.wait)), nil
+	}
+
+	content, err := k.issue(ctx, login, pki, held, offset, check.revoked)
+	if problem, ok := condition.As(err); ok && check.revoked {
+		message := fmt.Sprintf("certificate %s is revoked, and cannot be replaced: %s", pki.Status.SerialNumber, problem.Message)
+		return nil, &condition.Problem{Reason: problem.Reason, Message: message, Cause: problem.Cause}
+	}
+	return content, err
+}
+
+// describe returns the content for the certificate in the status, without data. login is nil if it cannot be resolved.
+func describe(pki *v1beta1.VaultPKISecret, login *vaultclient.Login, next time.Duration) *syncer.Content {
+	path := issuePath(&pki.Spec)
+	content := &syncer.Content{Version: pki.Status.SecretVersion, Path: path, Says: says(pki.Status.SerialNumber, path), Next: next}
+	if login == nil {
+		return content
+	}
+
+	content.Use = &consumers.Use{Login: *login, Namespace: pki.Spec.Namespace, Paths: []string{path}}
+	if isLeased(&pki.Status) {
+		content.Login = *login // the resource is woken when the login is replaced
+	}
+	return content
+}
+
+// issue gets a new certificate. revoked is true if the only reason is that the current one is revoked.
+func (k *Kind) issue(
+	ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret, held syncer.Held, offset time.Duration, revoked bool,
+) (*syncer.Content, error) {
 	rules, err := k.Shapes.Resolve(ctx, pki.Namespace, pki.Spec.Destination.Transformation)
 	if err != nil {
 		return nil, err
@@ -72,37 +116,78 @@ func (k *Kind) Read(ctx context.Context, pki *v1beta1.VaultPKISecret, held synce
 	if err != nil {
 		return nil, err
 	}
-	var answer *vault.Secret
-	err = held.Issue(func() error {
-		return k.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) (err error) {
-			answer, err = client.In(pki.Spec.Namespace).Write(ctx, path, request(&pki.Spec))
-			return err
-		})
-	})
-	if err != nil {
-		return nil, source.Refusal(login, "update", path, err)
-	}
-	if answer == nil {
-		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s returned no certificate", path)
-	}
-	issued, err := parse(answer.Data)
+
+	response, err := k.requestCertificate(ctx, login, pki, held)
 	if err != nil {
 		return nil, err
 	}
-	data, err := rules.Apply(pki, transform.Input{Secrets: answer.Data, Raw: answer.Data, SaltKey: held.SaltKey})
+	issued, err := parse(response.Data)
+	if err != nil {
+		return nil, err
+	}
+
+	// Only a response shows whether the role generates leases. If it does not, someone revoked an earlier release's certificate on purpose.
+	leased := response.LeaseID != ""
+	if revoked && pki.Status.Leased == nil && !leased {
+		pki.Status.Leased = new(false)
+		return describe(pki, &login, max(goodFor(pki, true, offset, time.Now()), leastWait)), nil
+	}
+
+	data, err := rules.Apply(pki, transform.Input{Secrets: response.Data, Raw: response.Data, SaltKey: held.SaltKey})
 	if err != nil {
 		return nil, err
 	}
 	issued.addTLS(kind, data)
-	after := pki.DeepCopy()
-	note := func(status *v1beta1.VaultPKISecretStatus) {
-		status.SerialNumber, status.Expiration, status.LastRotation = issued.serial, issued.expiration, time.Now().Unix()
+
+	record := func(status *v1beta1.VaultPKISecretStatus) {
+		status.SerialNumber = issued.serial
+		status.Expiration = issued.expiration
+		status.LastRotation = time.Now().Unix()
+		status.Leased = &leased
+		status.LeaseDuration = response.leaseDuration
+		status.VaultClientMeta = response.leaseOwner
 	}
-	note(&after.Status)
-	return &syncer.Content{
-		Data: data, Path: path, Says: says(issued.serial, path), Next: max(goodFor(after, true, offset, time.Now()), leastWait), Use: use,
-		Commit: func() { note(&pki.Status) },
-	}, nil
+	after := pki.DeepCopy()
+	record(&after.Status)
+
+	wait := min(goodFor(after, true, offset, time.Now()), response.checkAfter)
+	content := describe(after, &login, max(wait, leastWait))
+	content.Version = ""
+	content.Data = data
+	content.Commit = func() { record(&pki.Status) }
+	return content, nil
+}
+
+// issueResponse is the server's response, and what the operator must know about its lease, if it has one.
+type issueResponse struct {
+	*vault.Secret
+	leaseDuration int
+	leaseOwner    v1beta1.VaultClientMeta
+	checkAfter    time.Duration
+}
+
+func (k *Kind) requestCertificate(
+	ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret, held syncer.Held,
+) (*issueResponse, error) {
+	path := issuePath(&pki.Spec)
+	response := &issueResponse{checkAfter: longest}
+	send := func(ctx context.Context, client *vaultclient.Client) (err error) {
+		response.Secret, err = client.In(pki.Spec.Namespace).Write(ctx, path, request(&pki.Spec))
+		if response.Secret != nil && response.LeaseID != "" {
+			response.leaseDuration = response.LeaseDuration
+			response.leaseOwner = client.LeaseOwner()
+			response.checkAfter = checkInterval(client)
+		}
+		return err
+	}
+
+	if err := held.Issue(func() error { return k.Pool.Do(ctx, login, send) }); err != nil {
+		return nil, source.Refusal(login, "update", path, err)
+	}
+	if response.Secret == nil {
+		return nil, condition.Problemf(v1beta1.ReasonNotFound, "%s returned no certificate", path)
+	}
+	return response, nil
 }
 
 // secretType returns the type that the spec names, or else that of the existing Secret which it fills.

@@ -1,0 +1,84 @@
+package vaultpkisecret
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/throttle"
+	"github.com/strongroom/strongroom/operator/vaultclient"
+)
+
+// If a role sets generate_lease, the server revokes each certificate with its lease, and so with the token that requested it.
+
+// revocationInterval is the longest time between two checks of a certificate that may have a lease.
+const revocationInterval = time.Minute
+
+func isLeased(status *v1beta1.VaultPKISecretStatus) bool {
+	return status.Leased != nil && *status.Leased
+}
+
+// mayBeLeased also covers a status of an earlier release, which did not record leases.
+func mayBeLeased(status *v1beta1.VaultPKISecretStatus) bool {
+	return status.Leased == nil || *status.Leased
+}
+
+// leaseCheck is the result of checking a certificate's lease.
+type leaseCheck struct {
+	wait    time.Duration // until the next check; 0: replace the certificate
+	revoked bool
+}
+
+// checkLease checks a certificate that may have a lease, and keeps the lease's token alive.
+func (k *Kind) checkLease(ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret) (leaseCheck, error) {
+	revoked, err := k.isRevoked(ctx, login, pki)
+	if err != nil {
+		return leaseCheck{}, err
+	}
+	if revoked {
+		return leaseCheck{revoked: true}, nil
+	}
+	if !isLeased(&pki.Status) {
+		return leaseCheck{wait: revocationInterval}, nil // its token is unknown
+	}
+
+	var check leaseCheck
+	err = k.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
+		lives, err := client.KeepLeaseOwner(ctx, pki.Status.VaultClientMeta)
+		check.wait = min(lives/2, checkInterval(client))
+		return err
+	})
+	return check, err
+}
+
+func checkInterval(client *vaultclient.Client) time.Duration {
+	return min(max(client.CheckInterval(), leastWait), revocationInterval)
+}
+
+// isRevoked asks the server, because the operator is not told when someone revokes a token or a lease.
+func (k *Kind) isRevoked(ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret) (bool, error) {
+	response, err := k.Pool.ReadPublic(ctx, login, pki.Spec.Namespace, issuedAt(pki)+"/cert/"+pki.Status.SerialNumber)
+	if _, refused := errors.AsType[*vaultclient.Refused](err); refused {
+		return false, nil // the certificate is not stored, or a gateway blocks the path
+	}
+	if err != nil || response == nil {
+		return false, err
+	}
+
+	revokedAt, _ := response.Data["revocation_time"].(json.Number)
+	return revokedAt != "" && revokedAt != "0", nil
+}
+
+// leaseGoodFor returns the time until a tenth of the lease is left, if the lease expires before the certificate. Otherwise it returns longest.
+func leaseGoodFor(status *v1beta1.VaultPKISecretStatus, now time.Time) time.Duration {
+	const rounding = 2 * time.Second
+	duration := throttle.Seconds(status.LeaseDuration)
+	expiry := time.Unix(status.LastRotation, 0).Add(duration)
+	expiresFirst := duration > 0 && expiry.Add(rounding).Before(time.Unix(status.Expiration, 0))
+	if !expiresFirst {
+		return longest
+	}
+	return max(expiry.Add(-duration/10).Sub(now), 0)
+}
