@@ -71,7 +71,7 @@ func (k *Kind) isRevoked(ctx context.Context, login vaultclient.Login, pki *v1be
 	return revokedAt != "" && revokedAt != "0", nil
 }
 
-// leaseGoodFor returns the time until a tenth of the lease is left, if the lease expires before the certificate. Otherwise it returns longest.
+// leaseGoodFor returns the time until a tenth of the lease is left. It returns longest unless the lease expires before the certificate.
 func leaseGoodFor(status *v1beta1.VaultPKISecretStatus, now time.Time) time.Duration {
 	const rounding = 2 * time.Second
 	duration := throttle.Seconds(status.LeaseDuration)

@@ -1,9 +1,13 @@
 package agent
 
 import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/agenttest"
@@ -40,4 +44,21 @@ template {
 			t.Errorf("%s: %d requests for a certificate, want %d", step.name, issued, step.issued)
 		}
 	}
+}
+
+// This server never reports a revocation, so the agent must act on the new token alone, while the previous one is still valid.
+func TestEachLoginReplacesALeasedCertificate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := &agenttest.Server{Fault: agenttest.Fault{
+			Secret: agenttest.Leased(agenttest.Certificate(0, time.Hour), 3600),
+			Login: func() (int, any) {
+				return http.StatusOK, fmt.Sprintf(`{"auth":{"client_token":%q,"lease_duration":240}}`, rand.Text())
+			},
+		}}
+		runAgainst(t, server, `{{ with pkiCert "pki/issue/web" }}{{ .Cert }}{{ .Key }}{{ end }}`, false)
+
+		if logins, issued, _ := server.Counts(); logins < 2 || issued != logins {
+			t.Errorf("%d certificates for %d logins", issued, logins)
+		}
+	})
 }
