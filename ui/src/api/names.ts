@@ -2,7 +2,7 @@
  * Predicts how the server stores the name of a user or policy, to compare it with stored ones. Send the name itself wherever the server folds it.
  * Go lowers each letter separately. JavaScript alone would add a dot to "İ", and treat a final "Σ" differently.
  */
-export const foldCase = (name: string) => Array.from(name, (letter) => (letter === 'İ' ? 'i' : letter.toLowerCase())).join('')
+export const foldCase = (name: string) => name.replaceAll('İ', 'i').replaceAll('Σ', 'σ').toLowerCase()
 
 /** Drops stray spaces around a new name. If the field started with `original`, it keeps them at each end where that has some. */
 export function trimTyped(text: string, original = '') {

@@ -1,6 +1,6 @@
 // A name stays exactly as it is in links, dialogs, policies and commands, and a reader can see what is in it.
 import { giveAccess } from './grant.mjs'
-import { absent, api, both, button, enter, equal, eventually, expect, keys, nodes, settled, tokenWith } from './lib.mjs'
+import { api, both, button, enter, equal, eventually, expect, keys, nodes, settled, tokenWith } from './lib.mjs'
 import { addColleague, signInAndEnrol } from './people.mjs'
 
 const encode = (path) => path.split('/').map(encodeURIComponent).join('/')
@@ -91,7 +91,7 @@ export async function actions() {
 
   await page.getByRole('tab', { name: 'Use it' }).click()
   await expect(page.getByRole('group', { name: 'HTTP API' })).toContainText('/v1/twins/data/db%20')
-  await absent(page.getByRole('group', { name: 'Command line' }), 'a command that would read db')
+  await expect(page.getByRole('group', { name: 'Command line' })).toContainText("kv get -mount=twins 'db /.'")
 
   await page.getByRole('combobox', { name: 'Global search' }).fill('twins team')
   await page.getByRole('option', { name: /team \/db/ }).click()
@@ -129,6 +129,10 @@ export async function actions() {
 
   await page.goto(`${nodes[0]}/ui/vault/secrets/twins/show/db%20`)
   await shows(page, 'db ')
+
+  await page.goto(`${nodes[0]}/ui/secrets/twins%2F/readers/db%20`)
+  await expect(page.locator('.page-head .invisible')).toHaveCount(1)
+  await page.goBack()
 
   await page.getByRole('link', { name: 'twins/' }).click()
   await page.getByRole('checkbox', { name: 'Select db␣' }).check()

@@ -1,6 +1,6 @@
 // Compares what a dialog promises with what the server does.
 import { confirm } from './destroy.mjs'
-import { absent, api, both, button, check, enter, equal, eventually, expect, keys, nodes, open, setting } from './lib.mjs'
+import { api, both, button, check, enter, equal, eventually, expect, keys, nodes, setting } from './lib.mjs'
 
 const post = (path, body = {}, token = keys.root) => api('POST', path, body, token)
 const get = async (path, token) => (await api('GET', path, undefined, token)).data

@@ -1,6 +1,5 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
-import { trimTyped } from '../../api/names'
 import { mounts, useNamespace } from '../../api/queries'
 import { Badge, Button, Check, Empty, Loading, Name, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
@@ -91,7 +90,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
           set({
             ...typed,
             exact: filter.exact && typed.path === filter.path,
-            path: logged(trimTyped(typed.path, filter.path), mounted?.secret),
+            path: logged(typed.path, mounted?.secret),
             from: span === 'own' || !span ? filter.from : since(Number(span)),
           })
           void found.refetch()

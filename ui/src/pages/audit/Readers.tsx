@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { prefixFrom } from '../../api/namespace'
 import { useNamespace } from '../../api/queries'
-import { Button, counted, Empty, Loading, Note, PageHead, Problem, Select } from '../../kit'
+import { Button, counted, Empty, Loading, Name, Note, PageHead, Problem, Select } from '../../kit'
 import { Reload } from '../../kit/report'
 import { exactTime } from '../../kit/When'
 import { at, useAddress } from '../secrets/kv'
@@ -32,7 +32,7 @@ export default function Readers() {
         title="Who read this?"
         about={
           <Link className="mono break" to="/secrets/$mount/show/$" params={{ mount, _splat: path }}>
-            {mount + path}
+            <Name>{mount + path}</Name>
           </Link>
         }
       >

@@ -18,7 +18,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
   const client = useQueryClient()
   const { data: known = [] } = useQuery(methods)
   const { data: mounted } = useQuery(mounts)
-  const [typed, setName] = useState('')
+  const [typed, setTyped] = useState('')
   const name = rule?.name ?? typed.trim()
   const [lists, setLists] = useState(() => Object.fromEntries(fields.map((f) => [f, rule?.[f] ?? []])) as Lists)
   const [before] = useState(lists)
@@ -44,7 +44,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
           onClose()
         }}
       >
-        {!rule && <TextField label="Name" field="name" value={typed} onChange={setName} code autoFocus required />}
+        {!rule && <TextField label="Name" field="name" value={typed} onChange={setTyped} code autoFocus required />}
         <Checks
           label="Any of these methods"
           field="mfa_method_ids"

@@ -80,7 +80,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const { data: hcl } = useQuery({ queryKey: ['hcl'], queryFn: () => import('../../kit/hcl'), staleTime: Infinity })
-  const [typed, setName] = useState('')
+  const [typed, setTyped] = useState('')
   const name = old ?? typed.trim()
   const [text, setText] = useState(before)
   const [base, setBase] = useState(before)
@@ -113,7 +113,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             if (!old) void navigate({ to: '/policies/passwords/edit/$name', params: { name }, ignoreBlocker: true })
           }}
         >
-          {!old && <TextField label="Name" field="name" value={typed} onChange={setName} required code autoFocus />}
+          {!old && <TextField label="Name" field="name" value={typed} onChange={setTyped} required code autoFocus />}
           {extensions ? (
             <Suspense fallback={<Loading what="Loading the editor" />}>
               <Editor label="Text of the password policy" value={text} onChange={setText} extensions={extensions} readOnly={!may} />

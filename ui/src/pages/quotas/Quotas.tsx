@@ -144,7 +144,7 @@ function List({ kind }: { kind: Kind }) {
 
 function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onClose: () => void; onDone: () => Promise<void> }) {
   const described = useRequestSchema(`/sys/quotas/${kind}/{name}`)
-  const [typed, setName] = useState('')
+  const [typed, setTyped] = useState('')
   const name = quota?.name ?? typed.trim()
   const [groupBy, setGroupBy] = useState(quota?.group_by ?? 'ip')
   const edits = useEdits()
@@ -170,7 +170,7 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
               onClose()
             }}
           >
-            {!quota && <TextField label="Name" field="name" value={typed} onChange={setName} code autoFocus required />}
+            {!quota && <TextField label="Name" field="name" value={typed} onChange={setTyped} code autoFocus required />}
             <Fields
               {...edits.of(schema, had).props}
               first={texts[kind].fields.slice(0, texts[kind].shown)}

@@ -3,7 +3,7 @@ import { useBlocker, useNavigate, useSearch } from '@tanstack/react-router'
 import { type FormEvent, type ReactNode, useState } from 'react'
 import { list, read, request, write } from '../../api/client'
 import { mounts, useSession } from '../../api/queries'
-import { Badge, Button, Empty, Note, Problem, Select, Table, TextField } from '../../kit'
+import { Badge, Button, Empty, Name, Note, Problem, Select, Table, TextField } from '../../kit'
 import { ActForm, bytes, Card, Loaded } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
 import { exactTime, When } from '../../kit/When'
@@ -218,7 +218,11 @@ function Upload() {
           The file must be a snapshot from this cluster
           {wanted && (
             <>
-              , taken before <code className="break">{wanted.mount + wanted.path}</code> was lost
+              , taken before{' '}
+              <code className="break">
+                <Name>{wanted.mount + wanted.path}</Name>
+              </code>{' '}
+              was lost
             </>
           )}
           .

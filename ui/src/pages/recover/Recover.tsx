@@ -48,8 +48,10 @@ function Contents({ snapshot }: { snapshot: LoadedSnapshot }) {
     <>
       {wanted && (
         <Note>
-          <Link {...wantedLink(wanted)}>Open {wanted.mount + wanted.path} in this snapshot</Link>. To check or use other snapshots, unload this one first.
-          Someone else may be using it.
+          <Link {...wantedLink(wanted)}>
+            Open <Name>{wanted.mount + wanted.path}</Name> in this snapshot
+          </Link>
+          . To check or use other snapshots, unload this one first. Someone else may be using it.
         </Note>
       )}
       <Card title="Browse the snapshot" flush>

@@ -101,7 +101,11 @@ export function Outcome({ tally, mount, path }: { tally: Tally; mount: string; p
             <Lines label="Recovered secrets" lines={recovered} />
             {interrupted?.path && (
               <p>
-                The request for <code className="break">{interrupted.path}</code> failed, but that secret may have been written.
+                The request for{' '}
+                <code className="break">
+                  <Name>{interrupted.path}</Name>
+                </code>{' '}
+                failed, but that secret may have been written.
               </p>
             )}
             {remaining.length > 0 && <p>Not attempted: {secrets(remaining.length)}. To continue, recover this folder again.</p>}

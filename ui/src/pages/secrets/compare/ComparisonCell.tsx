@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { capabilities } from '../../../api/queries'
 import { Badge, Button, Icon } from '../../../kit'
+import { visible } from '../../../kit/visible'
 import { at, type Kv } from '../kv'
 import type { CopyOffer } from './CopyDialog'
 import { planCopy } from './copy'
@@ -32,7 +33,7 @@ export function ComparisonCell({ kv, row, cell, busy, onCopy }: Props) {
   return (
     <div className="compare-cell" tabIndex={-1}>
       {canOpen ? (
-        <Link to="/secrets/$mount/show/$" params={{ mount: kv.mount, _splat: path }} title={`Open ${path}`}>
+        <Link to="/secrets/$mount/show/$" params={{ mount: kv.mount, _splat: path }} title={`Open ${visible(path)}`}>
           {status}
         </Link>
       ) : (
@@ -42,7 +43,7 @@ export function ComparisonCell({ kv, row, cell, busy, onCopy }: Props) {
         <Button
           small
           look={isGap ? undefined : 'quiet'}
-          aria-label={`${action} ${key} in ${path}`}
+          aria-label={`${action} ${visible(key)} in ${visible(path)}`}
           isDisabled={busy}
           onPress={(event) => onCopy({ row, copies }, event.target)}
         >

@@ -1,5 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'react'
+import { foldCase } from '../../../api/names'
 import { Button, Check, type Column, counted, Empty, Name, SearchField, Table } from '../../../kit'
+import { visible } from '../../../kit/visible'
 import { holds } from '../kv'
 import { ComparisonCell } from './ComparisonCell'
 import { CopyDialog, type CopyOffer } from './CopyDialog'
@@ -39,11 +41,11 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
   const closeDialog = () => setOffer((current) => (current === offer ? undefined : current))
 
   const rows = useMemo(() => comparison.secrets.flatMap(rowsOf), [comparison.secrets])
-  const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, filter.trim().toLowerCase()))
+  const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, foldCase(filter.trim())))
   const shown = hideSame ? matches.filter((row) => !isSame(row)) : matches
 
   const columns: Column<Row>[] = scope.columns.map((head, index) => ({
-    head,
+    head: visible(head),
     cell: (row) => {
       const cell = row.cells[index]
       return cell && <ComparisonCell kv={scope.kv} row={row} cell={cell} busy={busy} onCopy={openDialog} />

@@ -70,8 +70,8 @@ export function CopyDialog({ kv, offer: { row, copies }, refresh, onClose }: Pro
                 <Name>{key}</Name>
               </code>,
             ],
-            ['From', from],
-            ['To', kv.mount + target.path],
+            ['From', <Name key="from">{from}</Name>],
+            ['To', <Name key="to">{kv.mount + target.path}</Name>],
           ]}
         />
         <p>{describeEffect(copy)}</p>
