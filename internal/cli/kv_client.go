@@ -116,6 +116,7 @@ type kvSecret struct {
 	data           map[string]any // nil if the secret is missing or deleted
 	version        int64          // also set for a deleted version
 	expires        time.Time
+	lifetime       time.Duration // from the write until it expires
 	customMetadata map[string]any
 }
 
@@ -125,11 +126,13 @@ func (s kvSecret) hasDataOf(other kvSecret) bool {
 	return s.exists() == other.exists() && equalKVValues(s.data, other.data)
 }
 
+func (s kvSecret) isExpiring() bool { return !s.expires.IsZero() }
+
 func (s kvSecret) expiresBefore(other kvSecret) bool {
-	if s.expires.IsZero() {
+	if !s.isExpiring() {
 		return false
 	}
-	return other.expires.IsZero() || s.expires.Before(other.expires)
+	return !other.isExpiring() || s.expires.Before(other.expires)
 }
 
 func (k *kvClient) read(ctx context.Context, l kvLocation) (kvSecret, error) {
@@ -150,11 +153,21 @@ func (k *kvClient) read(ctx context.Context, l kvLocation) (kvSecret, error) {
 	if secret.version, err = version.Int64(); err != nil {
 		return kvSecret{}, fmt.Errorf("cannot read the version of %s: %w", l, errNotKVResponse)
 	}
-	if deletion, _ := metadata["deletion_time"].(string); deletion != "" {
-		if secret.expires, err = time.Parse(time.RFC3339, deletion); err != nil {
-			return kvSecret{}, fmt.Errorf("cannot read the deletion time of %s: %w", l, errNotKVResponse)
-		}
+
+	deletion, _ := metadata["deletion_time"].(string)
+	if deletion == "" {
+		return secret, nil
 	}
+	if secret.expires, err = time.Parse(time.RFC3339, deletion); err != nil {
+		return kvSecret{}, fmt.Errorf("cannot read the deletion time of %s: %w", l, errNotKVResponse)
+	}
+
+	creation, _ := metadata["created_time"].(string)
+	created, err := time.Parse(time.RFC3339, creation)
+	if err != nil {
+		return kvSecret{}, fmt.Errorf("cannot read the creation time of %s: %w", l, errNotKVResponse)
+	}
+	secret.lifetime = secret.expires.Sub(created).Round(time.Second)
 	return secret, nil
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -27,6 +28,8 @@ type copyResult struct {
 	DryRun      bool        `json:"dry_run,omitempty"`
 	Error       string      `json:"error,omitempty"`
 	Warnings    []string    `json:"warnings,omitempty"`
+
+	restartsPeriod bool // both the source and its copy expire
 }
 
 func (k *kvCopy) pendingResult(name string) copyResult {
@@ -93,6 +96,10 @@ func (r *copyReport) summary() string {
 	}
 
 	text := strings.Join(parts, ", ")
+	if slices.ContainsFunc(r.results, func(result copyResult) bool { return result.restartsPeriod }) {
+		text += "\nThe period of delete_version_after starts again when a copy is written."
+	}
+
 	switch {
 	case r.run.dryRun:
 		return "Dry run, nothing was changed: " + text

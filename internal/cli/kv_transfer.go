@@ -113,8 +113,10 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 		outcome = copyCopied
 	}
 
-	if err := t.checkExpiry(); err != nil {
-		return "", err
+	if t.copied.exists() { // a dry run may have no copy
+		if err := t.checkExpiry(); err != nil {
+			return "", err
+		}
 	}
 
 	switch {
@@ -134,35 +136,41 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 	}
 
 	isEqual := existing.hasDataOf(t.original)
-	if existing.exists() && !isEqual && !t.force {
+	overwrites := existing.exists() && !isEqual
+	if overwrites && !t.force {
 		return copyConflict, nil
 	}
 
-	if t.move && !t.written { // after a rate limit, the existing version may be this transfer's own
-		t.result.Warnings = nil
-		if t.newSettings, err = t.planSettings(ctx, existing); err != nil {
+	// delete_version_after applies only to later writes, so an equal but permanent target needs a new version.
+	isUnplanned := t.move && !t.written // after a rate limit, the existing version may be this transfer's own
+	mustExpire := isUnplanned && t.original.isExpiring()
+	lacksExpiry := mustExpire && !existing.isExpiring()
+	needsWrite := !isEqual || lacksExpiry
+
+	if isUnplanned {
+		if err := t.planMove(ctx, existing, mustExpire && needsWrite); err != nil {
 			return "", err
 		}
 	}
 
 	switch {
-	case isEqual:
+	case !needsWrite:
 		t.copied = existing
 		return copyUnchanged, nil
 	case t.dryRun:
-		t.result.Overwritten = existing.exists()
+		t.result.Overwritten = overwrites
 		return copyCopied, nil
 	}
 
-	if !t.original.expires.IsZero() { // delete_version_after applies only to later writes
-		if err := t.writeSettings(ctx); err != nil {
+	if mustExpire {
+		if err := t.writeSettingsFirst(ctx); err != nil {
 			return "", err
 		}
 	}
 	if err := t.writeTarget(ctx, existing.version); err != nil {
 		return "", err
 	}
-	t.result.Overwritten = existing.exists()
+	t.result.Overwritten = overwrites
 
 	if t.copied, err = t.client.read(ctx, t.target); err != nil {
 		return "", err

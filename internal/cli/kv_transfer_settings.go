@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -37,62 +38,78 @@ func (s kvSettings) versionLifetime() time.Duration {
 	return lifetime
 }
 
-// planSettings decides which settings a move writes. It refuses a move that is known to make an expiring secret permanent.
-func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (kvSettings, error) {
-	if !t.source.v2 {
-		return nil, nil
-	}
-
-	wanted, err := t.readSettingsOrWarn(ctx, t.source)
-	if err != nil {
-		return nil, err
-	}
-
-	sourceExpires := !t.original.expires.IsZero()
-	if !t.target.v2 {
-		if sourceExpires {
-			return nil, t.permanentCopyError("Choose a target in KV version 2")
-		}
-		t.warnOfSettings(wanted, "KV version 1 has none")
-		return nil, nil
-	}
-	if len(wanted) == 0 && !sourceExpires {
-		return nil, nil
-	}
-
-	own, err := t.readSettingsOrWarn(ctx, t.target)
-	if own == nil {
-		return nil, err
-	}
-
-	// A target with versions gets no setting, because max_versions could destroy them.
-	added, refused := kvSettings{}, kvSettings{}
-	for name, value := range wanted {
-		switch {
-		case own[name] == nil && target.version == 0:
-			added[name] = value
-		case !equalKVValues(own[name], value):
-			refused[name] = value
-		}
-	}
-
-	if sourceExpires {
-		if err := t.checkCopyWouldExpire(ctx, max(own.versionLifetime(), added.versionLifetime())); err != nil {
-			return nil, err
-		}
-	}
-	t.warnOfSettings(refused, "the target keeps its own")
-	return added, nil
+// settingsPlan is what a move does with the source's settings.
+type settingsPlan struct {
+	own, added, lost kvSettings // the target's, and those that it does and does not get
+	reason           string     // why some are lost
+	denied           []string   // the paths that the token may not read
 }
 
-// readSettingsOrWarn returns nil if the token may not read metadata, which a move does not require.
-func (t *kvTransfer) readSettingsOrWarn(ctx context.Context, l kvLocation) (kvSettings, error) {
-	settings, err := t.client.readSettings(ctx, l.apiPath("metadata"))
+// read returns nil if the token may not read the settings, which most moves do not require.
+func (p *settingsPlan) read(ctx context.Context, client *kvClient, path string) (kvSettings, error) {
+	settings, err := client.readSettings(ctx, path)
 	if isPathDenied(err) {
-		t.warnf("Any settings of %s, such as max_versions, are not copied: %s.", t.source, kvErrorLine(err))
+		p.denied = append(p.denied, visibleName(path))
 		return nil, nil
 	}
 	return settings, err
+}
+
+// planMove decides which settings a move writes. If the write must expire, it refuses the move unless it knows that it would.
+func (t *kvTransfer) planMove(ctx context.Context, target kvSecret, writeMustExpire bool) error {
+	t.result.Warnings = nil
+	plan, err := t.planSettings(ctx, target)
+	if err != nil {
+		return err
+	}
+
+	if writeMustExpire {
+		if err := t.checkPlannedExpiry(ctx, plan); err != nil {
+			return err
+		}
+	}
+
+	t.newSettings = plan.added
+	t.warnOfSettings(plan.lost, plan.reason)
+	return nil
+}
+
+func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settingsPlan, error) {
+	plan := &settingsPlan{added: kvSettings{}, lost: kvSettings{}, reason: "the target keeps its own"}
+	if !t.source.v2 {
+		return plan, nil
+	}
+
+	wanted, err := plan.read(ctx, t.client, t.source.apiPath("metadata"))
+	if err != nil {
+		return nil, err
+	}
+	if !t.target.v2 {
+		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
+	}
+	if len(wanted) == 0 && !t.original.isExpiring() {
+		return plan, nil
+	}
+
+	if plan.own, err = plan.read(ctx, t.client, t.target.apiPath("metadata")); err != nil {
+		return nil, err
+	}
+	if plan.own == nil {
+		plan.lost = wanted
+		plan.reason = "the token may not read the target's metadata"
+		return plan, nil
+	}
+
+	// A target with versions gets no setting, because max_versions could destroy them.
+	for name, value := range wanted {
+		switch {
+		case plan.own[name] == nil && target.version == 0:
+			plan.added[name] = value
+		case !equalKVValues(plan.own[name], value):
+			plan.lost[name] = value
+		}
+	}
+	return plan, nil
 }
 
 func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
@@ -101,25 +118,27 @@ func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
 	}
 }
 
-// checkCopyWouldExpire avoids writing a copy that checkExpiry would reject. lifetime is the target's own delete_version_after.
-func (t *kvTransfer) checkCopyWouldExpire(ctx context.Context, lifetime time.Duration) error {
-	mount, err := t.client.readSettings(ctx, t.target.mount+"config")
-	switch {
-	case isPathDenied(err):
-		return nil // the copy will tell
-	case err != nil:
-		return err
-	case mount.versionLifetime() < 0:
-		return t.permanentCopyError("Choose a mount that does not disable " + deleteVersionAfter)
-	case mount.versionLifetime() == 0 && lifetime == 0:
-		return t.permanentCopyError(`First run "vault kv metadata put" with -delete-version-after on the target`)
+// writeSettingsFirst creates the target's metadata before its data. It checks that the data can follow, so that no empty entry stays.
+func (t *kvTransfer) writeSettingsFirst(ctx context.Context) error {
+	if len(t.newSettings) == 0 {
+		return nil
 	}
-	return nil
-}
 
-func (t *kvTransfer) permanentCopyError(advice string) error {
-	return answerf(`%s was kept: it expires at %s, because of delete_version_after, but %s would not. %s, or use "vault kv cp" for a permanent copy`,
-		t.source, t.original.expires.Format(time.RFC3339), t.target, advice)
+	path := t.target.apiPath("data")
+	response, err := t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}})
+	if affectsAllPaths(err) {
+		return fmt.Errorf("cannot check the capabilities on %s: %w", visibleName(path), err)
+	}
+
+	var granted []string // empty if the token may not ask
+	if response != nil {
+		granted = texts(response.Data[path])
+	}
+	mayWrite := slices.Contains(granted, "update") || slices.Contains(granted, "root")
+	if len(granted) > 0 && !mayWrite {
+		return answerf("cannot write %s after its settings: the token needs the update capability on %s", t.target, visibleName(path))
+	}
+	return t.writeSettings(ctx)
 }
 
 // writeSettings writes the planned settings once. A rejection is only a warning, unless the copy needs them to expire.
@@ -130,7 +149,7 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 	}
 
 	err := t.client.put(ctx, t.target.apiPath("metadata"), settings)
-	needsSettings := !t.original.expires.IsZero() && settings.versionLifetime() > 0
+	needsSettings := t.original.isExpiring() && settings.versionLifetime() > 0
 	isFatal := needsSettings || affectsAllPaths(err)
 	if err != nil && isFatal {
 		return fmt.Errorf("cannot set %s on %s: %w", strings.Join(sortedKeys(settings), ", "), t.target, err)
@@ -140,33 +159,5 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 		t.warnOfSettings(settings, kvErrorLine(err))
 	}
 	t.newSettings = nil
-	return nil
-}
-
-// checkExpiry compares when the source and its copy are deleted. A move keeps the source if the copy expires sooner, or never.
-func (t *kvTransfer) checkExpiry() error {
-	if !t.copied.exists() { // a dry run
-		return nil
-	}
-
-	original, copied := t.original.expires, t.copied.expires
-	var difference string
-	switch {
-	case t.copied.expiresBefore(t.original):
-		difference = fmt.Sprintf("%s expires at %s, because of delete_version_after", t.target, copied.Format(time.RFC3339))
-	case original.IsZero():
-		return nil
-	case copied.IsZero():
-		difference = fmt.Sprintf("%s never expires, although delete_version_after deletes its source at %s", t.target, original.Format(time.RFC3339))
-	default:
-		t.warnf("%s expires at %s instead of %s, because delete_version_after counts from each write.",
-			t.target, copied.Format(time.RFC3339), original.Format(time.RFC3339))
-		return nil
-	}
-
-	if t.move {
-		return answerf("%s was kept: %s. If you accept that, delete the source yourself", t.source, difference)
-	}
-	t.warnf("%s.", difference)
 	return nil
 }

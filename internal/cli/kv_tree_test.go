@@ -25,6 +25,7 @@ func TestKVTree(t *testing.T) {
 		"metadata":    (*treeTest).copiesMetadata,
 		"settings":    (*treeTest).movesSettings,
 		"expiry":      (*treeTest).neverMakesASecretPermanent,
+		"periods":     (*treeTest).explainsExpiry,
 		"races":       (*treeTest).keepsConcurrentWrites,
 		"opposite":    (*treeTest).survivesOppositeMoves,
 		"interrupt":   (*treeTest).finishesMoveInFlight,
@@ -146,14 +147,17 @@ func (t *treeTest) movesSettings() {
 	t.kv("mv v2/b v2/old", 0, "(cas_required, delete_version_after, max_versions): the target keeps its own")
 	t.expectField("v2/metadata/old", "max_versions", "0")
 
-	t.put(treeData, "v2/c", "v2/d", "v2/e")
-	for _, name := range []string{"c", "d", "e"} {
+	t.put(treeData, "v2/c", "v2/d", "v2/e", "v2/f")
+	for _, name := range []string{"c", "d", "e", "f"} {
 		t.write("v2/metadata/"+name, `{"max_versions":3}`)
 	}
 	t.kv("mv v2/c v1/c", 0, "(max_versions): KV version 1 has none")
-	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/d* read")
+	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/d* read", "v2/metadata/f read")
+	t.kv("mv v2/f v2/g", 0, "(max_versions): the token may not read")
 	t.kv("mv v2/d v2/d2", 0, "(max_versions)", "permission denied")
-	t.kv("mv v2/e v2/e2", 0, "not copied", "permission denied")
+	if out := t.kv("mv v2/e v2/e2", 0); strings.Contains(out, "WARNING") {
+		t.Error(out)
+	}
 }
 
 func (t *treeTest) neverMakesASecretPermanent() {
@@ -170,9 +174,9 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.put(treeOther, "v2/other")
 	t.write("brief/data/a", `{"data":`+treeData+`}`)
 
-	t.kv("mv -recursive v2/dir v2/new", 0, "v2/new/a expires at")
+	t.kv("mv -recursive v2/dir v2/new", 0, "starts again")
 	t.expectField("v2/metadata/new/a", "delete_version_after", `"1h0m0s"`)
-	t.kv("mv brief/a brief/b", 0, "brief/b expires at")
+	t.kv("mv brief/a brief/b", 0, "starts again")
 	t.expectField("brief/metadata/b", "delete_version_after", `"0s"`)
 
 	for _, args := range []string{
@@ -189,8 +193,46 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.kv("mv v2/new/a v2/x", 2, "cannot set delete_version_after", "permission denied")
 	t.expect(treeMissing, "v2/x")
 	t.login("v2/data/* create read", "v2/delete/* update")
-	t.kv("mv v2/new/a v2/x", 2, "was kept", "v2/x never expires")
+	for _, flag := range []string{"-dry-run ", ""} {
+		t.kv("mv "+flag+"v2/new/a v2/x", 2, "was kept", "v2/x might not", "v2/metadata/new/a, v2/metadata/x, v2/config")
+	}
+	t.expect(treeMissing, "v2/x")
 	t.expect(treeData, "v2/new/a")
+
+	rules := []string{"v2/delete/* update", "+/metadata/* create read update", "sys/capabilities-self update"}
+	for _, capabilities := range []string{"read", "read create"} {
+		t.login(append(rules, "v2/data/* "+capabilities)...)
+		t.kv("mv v2/new/a v2/x", 2, "update capability on v2/data/x")
+		t.expectField("v2/metadata/x", "", "null")
+	}
+	t.login(append(rules, "+/data/* create read update", "forever/data/* create read update")...)
+	t.kv("mv v2/new/a forever/x", 2, "might not", "forever/config")
+	t.expectField("forever/metadata/x", "", "null")
+	t.kv("mv v2/new/a v2/x", 0)
+}
+
+func (t *treeTest) explainsExpiry() {
+	for name, later := range map[string]string{"dir/a": "1h", "dir/b": "1h", "longer": "8760h", "shorter": "1m"} {
+		t.write("v2/metadata/"+name, `{"delete_version_after":"1h"}`)
+		t.put(treeData, "v2/"+name)
+		t.write("v2/metadata/"+name, `{"delete_version_after":"`+later+`"}`)
+	}
+
+	for _, flag := range []string{"-dry-run ", ""} {
+		out := t.kv("mv -recursive "+flag+"v2/dir v2/new", 0, "starts again")
+		if strings.Count(out, "delete_version_after") != 1 {
+			t.Error(out)
+		}
+		t.kv("mv "+flag+"v2/longer v2/year", 0, "is 8760h0m0s, but the source's version was written with 1h0m0s")
+		t.kv("mv "+flag+"v2/shorter v2/minute", 2, "would delete v2/minute in 1m0s")
+	}
+	t.expectField("v2/metadata/minute", "", "null")
+
+	t.kv("cp v2/new/a v2/copy", 0)
+	t.kv("mv v2/new/a v2/copy", 2, "kv metadata put")
+	t.kv("metadata put -delete-version-after=1h v2/copy", 0)
+	t.kv("mv v2/new/a v2/copy", 0, "1 moved")
+	t.expectField("v2/metadata/copy", "current_version", "2")
 }
 
 func (t *treeTest) keepsConcurrentWrites() {
