@@ -96,7 +96,7 @@ async function mayUpdate(path: string): Promise<boolean> {
   return !granted || granted.includes('update') || granted.includes('root')
 }
 
-const unlessForbidden = <T>(request: Promise<T>) =>
+export const unlessForbidden = <T>(request: Promise<T>) =>
   request.catch((e) => {
     if (isForbidden(e)) return undefined
     throw e

@@ -185,9 +185,16 @@ export async function moved() {
 
   await api('POST', 'secret/metadata/move/still-timed', { delete_version_after: '0s' })
   const refused = await ask('move/permanent', 'Move')
-  await refused.getByText('Version 2 of move/still-timed expires, but its copy does not').waitFor()
-  await api('GET', 'secret/data/move/still-timed')
+  await refused.getByText('Version 2 of move/still-timed expires, but its copy would not').waitFor()
   await refused.getByRole('button', { name: 'Cancel' }).click()
+
+  await api('POST', 'secret/data/move/still-timed', { data: { word: 'permanent again' } })
+  await api('POST', 'secret/metadata/move/still-timed', { delete_version_after: '1h' })
+  await ask('move/permanent', 'Move')
+  await refused.getByText('Version 2 of move/still-timed expires, but its copy would not').waitFor()
+  await refused.getByRole('button', { name: 'Cancel' }).click()
+  await api('GET', 'secret/data/move/still-timed')
+  check(await api('GET', 'secret/metadata/move/permanent').then(() => false, (e) => e.message.includes('404')), 'a refused move wrote a copy')
 }
 
 /** A folder is renamed with all that is in it; what would be lost or overwritten stops it before anything is written. */

@@ -1,6 +1,6 @@
 import { request, writeIn } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
-import { ifFree } from '../../api/records'
+import { ifFree, unlessForbidden } from '../../api/records'
 import { visible } from '../../kit/visible'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeAll, same, writeSecret } from './kv'
 
@@ -58,13 +58,29 @@ export const moveQuestion = (from: string, to: string) => ({
   action: 'Move',
 })
 
-/** A move would lose what is deleted and could be undeleted. */
+/** Refuses, before anything is written, a move that would lose a deleted version or change which versions expire. */
 export async function checkMovable(kv: Kv, path: string) {
   if (!kv.v2) return
-  const { versions } = await settings(kv, path)
-  const deleted = Object.keys(versions).filter((v) => isDeleted(versions[v]))
+  const about = await settings(kv, path)
+  const deleted = Object.keys(about.versions).filter((v) => isDeleted(about.versions[v]))
   if (deleted.length > 0)
     throw new Error(`Version ${deleted.join(', ')} of ${path} is deleted and would be lost. Undelete or destroy it first, or copy instead.`)
+
+  const config = await unlessForbidden(request<{ data: { delete_version_after: string } }>('GET', `${kv.mount}config`))
+  const ofMount = config?.data.delete_version_after ?? '0s'
+  const versions = readable(about)
+  const lastPermanent = Math.max(0, ...versions.filter((v) => !expires(about, v)))
+
+  for (const version of versions) {
+    const getsOwnSetting = about.delete_version_after !== '0s' && version > lastPermanent // as in copySecret
+    const copyExpires = ofMount === '0s' ? getsOwnSetting : !ofMount.startsWith('-')
+    if (copyExpires === expires(about, version)) continue
+
+    if (!config && version > lastPermanent)
+      throw new Error(`Version ${version} of ${path} expires, but its copy might not. Ask for read access to ${kv.mount}config, or copy instead.`)
+    const difference = copyExpires ? 'does not expire, but its copy would' : 'expires, but its copy would not'
+    throw new Error(`Version ${version} of ${path} ${difference}, because delete_version_after has changed. Copy the secret instead, and check the copy.`)
+  }
 }
 
 /** Whether all that can be read of `from` is at `to` too, now: each version, in order, and the settings. */
