@@ -23,6 +23,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/mirror"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
@@ -268,23 +269,28 @@ func report(sys IO, err error) int {
 
 // hint says what to do about the errors that everybody meets on the first day.
 func hint(err error) string {
+	address, ca := "-address or VAULT_ADDR", "-ca-cert or VAULT_CACERT"
+	if _, isOldServer := errors.AsType[mirror.OldServerError](err); isOldServer {
+		address, ca = "-from", "-from-ca-cert or VAULT_FROM_CACERT"
+	}
+
 	var authority x509.UnknownAuthorityError
 	var name *net.DNSError
 	var nobody anonymous
 	text := err.Error()
 	switch {
 	case errors.As(err, &authority):
-		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with -ca-cert or VAULT_CACERT."
+		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with " + ca + "."
 	case strings.Contains(text, "server gave HTTP response to HTTPS client"):
-		return "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR."
+		return "\n\nThe server uses plain HTTP: use an http:// address in " + address + "."
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "\n\nNothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR."
+		return "\n\nNothing is listening at that address: start the server, or set its address with " + address + "."
 	case strings.Contains(text, "unsupported protocol scheme"), strings.Contains(text, "first path segment in URL cannot contain colon"):
-		return "\n\nThe address must begin with https:// or http://: fix the value of -address or VAULT_ADDR."
+		return "\n\nThe address must begin with https:// or http://: fix the value of " + address + "."
 	case errors.As(err, &nobody):
 		return "\n\nNo token was sent: run the login command first, or set VAULT_TOKEN."
 	case errors.As(err, &name) && name.IsNotFound:
-		return "\n\nThe host name was not found: fix the value of -address or VAULT_ADDR."
+		return "\n\nThe host name was not found: fix the value of " + address + "."
 	}
 	return ""
 }

@@ -18,7 +18,8 @@ type contextSelection struct {
 	saved     savedContext
 	all       map[string]savedContext
 
-	ignoresVariables bool   // the environment describes another server than -context
+	ignoresVariables bool   // the environment describes another server than the command's
+	keepsToken       bool   // VAULT_TOKEN applies even so
 	withheld         string // why no token may be loaded or saved, or ""
 }
 
@@ -165,7 +166,7 @@ func (s *contextSelection) confine(config *api.Config) {
 
 // exportedToken returns VAULT_TOKEN, unless it was exported for another server. It needs an earlier call of selectContext.
 func (c *call) exportedToken() string {
-	if c.options.selection.ignoresVariables {
+	if s := c.options.selection; s.ignoresVariables && !s.keepsToken {
 		return ""
 	}
 	return strings.TrimSpace(c.env(api.EnvVaultToken))

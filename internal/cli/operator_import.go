@@ -42,7 +42,7 @@ snapshot, an 'operator export' file, or the data directory of a stopped server. 
 command reads the old server with the token in VAULT_FROM_TOKEN, and copies everything that this token can read. The
 report lists what cannot be copied because the API does not expose it. The variables for TLS, headers and a proxy
 apply only to the server in VAULT_ADDR. For the old server, write VAULT_FROM_ instead of VAULT_, as in
-VAULT_FROM_HEADERS.
+VAULT_FROM_HEADERS. With -address, VAULT_TOKEN and VAULT_NAMESPACE always apply to the new server.
 
     $ {cmd} -from=https://old:8200
 
@@ -121,6 +121,9 @@ func importCommand() *command {
 			return func(ctx context.Context, c *call) error {
 				if len(inPlace.configs) > 0 {
 					return dryRunTakeover(ctx, c, &inPlace, *dryRun, *failOnLoss)
+				}
+				if err := c.dropOldServerVariables(&old); err != nil {
+					return err
 				}
 				return send(ctx, c)
 			}

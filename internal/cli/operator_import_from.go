@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -34,22 +35,6 @@ func (o *oldServer) registerFlags(f *flag.FlagSet) {
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
-// connectionVariables say how to reach VAULT_ADDR's server. The old server has its own, which oldServerVariable names.
-func connectionVariables() []string {
-	return []string{
-		api.EnvVaultCACert, api.EnvVaultCACertBytes, api.EnvVaultCAPath, api.EnvVaultClientCert, api.EnvVaultClientKey,
-		api.EnvVaultHeaders, api.EnvHTTPProxy, api.EnvVaultProxyAddr, api.EnvVaultSkipVerify, api.EnvVaultTLSServerName,
-	}
-}
-
-func oldServerVariable(name string) string { return strings.Replace(name, "VAULT_", "VAULT_FROM_", 1) }
-
-// isExported reports whether the ordinary variables describe the old server, as when -context selects the new one.
-func (o *oldServer) isExported(sys IO) bool {
-	saved := savedContext{contextServer: contextServer{Address: o.address}}
-	return baseURL(sys.env(api.EnvVaultAddress)) != "" && sys.addressOverride(saved) == ""
-}
-
 // client returns a client for the old server, without a token. It has only that server's settings.
 func (o *oldServer) client(sys IO) (*api.Client, error) {
 	env := func(name string) string { return sys.env(oldServerVariable(name)) }
@@ -64,7 +49,7 @@ func (o *oldServer) client(sys IO) (*api.Client, error) {
 
 	from, err := newClient(config)
 	if err != nil {
-		return nil, usagef("Error creating the client for the old server: %w", err)
+		return nil, usagef("Error creating the client for the old server: %w", mirror.OldServerError{Err: err})
 	}
 	if err := addOldServerHeaders(from, env(api.EnvVaultHeaders)); err != nil {
 		return nil, err
@@ -125,19 +110,6 @@ func addOldServerHeaders(from *api.Client, text string) error {
 	return nil
 }
 
-// warnOfUnusedVariables names the settings of the new server that the old one may need too.
-func (o *oldServer) warnOfUnusedVariables(sys IO) {
-	if o.isExported(sys) {
-		return
-	}
-
-	for _, name := range connectionVariables() {
-		if own := oldServerVariable(name); sys.env(name) != "" && sys.env(own) == "" {
-			sys.complain(ansiYellow, fmt.Sprintf("WARNING! %s does not apply to the old server. If that server needs it, set %s.", name, own))
-		}
-	}
-}
-
 // copyFrom copies the old server's data to the new server. Unless -once is set, it then syncs changes until ctx is canceled.
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	from, err := o.client(c.IO)
@@ -154,6 +126,12 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	}
 	c.authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
+
+	if c.options.selection.keepsToken && to.Token() == from.Token() {
+		return nil, usagef("The old server's token was not sent to the new server: set VAULT_TOKEN to a token of the new server. " +
+			"If both accept the same token, set VAULT_ADDR to the new server's address")
+	}
+	c.warnOfSeparateVariables(o)
 
 	interval := o.interval.Duration
 	if interval == 0 {
@@ -176,8 +154,8 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	})
 
 	report, err := m.Run(ctx)
-	if err != nil {
-		o.warnOfUnusedVariables(c.IO)
+	if _, isOldServer := errors.AsType[mirror.OldServerError](err); isOldServer {
+		o.warnOfUnusedVariables(c.IO, variablesThatCouldFix(err)...)
 	}
 	return report, err
 }

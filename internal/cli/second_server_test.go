@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/trust"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 // tlsRecorder is a fakeServer behind TLS. It records the name and the client certificate of a connection as headers.
@@ -178,7 +179,7 @@ func TestSecondServerGetsOnlyItsOwnSettings(t *testing.T) {
 
 	shell := l.export(t, variables)
 	shell.expect(2, "whoami -context=untrusted", "failed to verify certificate")
-	shell.expect(2, "operator import -once -from="+second.url, "failed to verify certificate", "set VAULT_FROM_CACERT")
+	shell.expect(2, "operator import -once -from="+second.url, "failed to verify certificate", "-from-ca-cert or VAULT_FROM_CACERT")
 	shell.expect(0, "context use second", "VAULT_CLIENT_CERT", "VAULT_HEADERS", "VAULT_HTTP_PROXY", "VAULT_PROXY_ADDR")
 	if trust.IsolatedConfig().SRVLookup {
 		t.Error("VAULT_SRV_LOOKUP applies to a second server")
@@ -227,4 +228,70 @@ func TestOldServerHasItsOwnVariables(t *testing.T) {
 	l.with("VAULT_FROM_PROXY_ADDR=proxy:3128").expect(1, line, "VAULT_FROM_PROXY_ADDR")
 	l.with("VAULT_FROM_HEADERS=a=b").expect(1, line, "VAULT_FROM_HEADERS")
 	l.with(`VAULT_FROM_HEADERS={"x-vault-token":"a"}`).expect(1, line, "reserved")
+}
+
+func TestNewServerGetsNoSettingOfTheOld(t *testing.T) {
+	old, proxy, to := serveLookups(t), serveLookups(t), serveTLS(t)
+	for _, server := range []*fakeServer{old, proxy} { // the proxy stands in for the old server
+		server.answers["GET sys/mounts"] = ok(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
+	}
+
+	variables := firstServerVariables(old.url, proxy.url, to)
+	delete(variables, "VAULT_AGENT_ADDR")
+	delete(variables, "VAULT_SRV_LOOKUP")
+	maps.Copy(variables, map[string]string{
+		"VAULT_FROM_TOKEN": "of-first", "VAULT_MAX_RETRIES": "0", "VAULT_NAMESPACE": "team", "VAULT_TOKEN": "of-new",
+	})
+	l := newLaptop(t).export(t, variables)
+	line := "operator import -once -address=" + to.url + " -from=" + old.url
+
+	if got := l.run(strings.Fields(line)...); !strings.Contains(got.stderr, "does not use VAULT_CLIENT_CERT") {
+		t.Errorf("no warning: %+v", got)
+	}
+	got := fmt.Sprint(to.takeRequests())
+	for _, want := range []string{"X-Vault-Token:[of-new]", "X-Vault-Namespace:[team", "name= certificates=0"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "of-first") {
+			t.Errorf("the new server got %s, want %s and nothing of the old one", got, want)
+		}
+	}
+	if got := fmt.Sprint(proxy.takeRequests()); !strings.Contains(got, "Cookie:[of-first]") || strings.Contains(got, "CONNECT") {
+		t.Errorf("the old server's proxy got %s", got)
+	}
+
+	l.with("VAULT_TOKEN=of-first").expect(1, line, "token was not sent")
+	if got := to.takeRequests(); len(got) > 0 {
+		t.Errorf("the new server got %s", got)
+	}
+}
+
+func TestImportAdvisesOnTheServerThatFailed(t *testing.T) {
+	old, to, denying := serveTLS(t), serveLookups(t), serveLookups(t)
+	old.answers["GET sys/mounts"] = ok(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
+	denying.answers["GET auth/token/lookup-self"] = answer{403, `{"errors":["permission denied"]}`}
+	closed := "http://" + freeport.Addr(t)
+	trusted := "-from=" + old.url + " -from-ca-cert=" + old.ca
+
+	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0"}).with(
+		"VAULT_ADDR="+to.url, "VAULT_TOKEN=of-new", "VAULT_FROM_TOKEN=of-old", "VAULT_CACERT="+old.ca, `VAULT_HEADERS={"A":"b"}`)
+	for flags, want := range map[string]struct {
+		text     string
+		warnings int
+	}{
+		"-from=" + old.url:              {"with -from-ca-cert or VAULT_FROM_CACERT.", 0},
+		"-from=" + closed:               {"its address with -from.", 0},
+		"-from=127.0.0.1:1":             {"the value of -from.", 0},
+		"-from=" + denying.url:          {"set VAULT_FROM_HEADERS", 1},
+		trusted + " -address=" + closed: {"connection refused", 0},
+	} {
+		got := l.run(strings.Fields("operator import -once " + flags)...)
+		if !strings.Contains(got.stderr+got.stdout, want.text) || strings.Count(got.stderr, "WARNING") != want.warnings {
+			t.Errorf("%s: want %+v in %+v", flags, want, got)
+		}
+	}
+
+	args := strings.Fields("operator import -once " + trusted)
+	got := l.with("VAULT_HTTP_PROXY="+to.url, "VAULT_PROXY_ADDR="+to.url).run(args...)
+	if !strings.HasPrefix(got.stderr, "WARNING! VAULT_PROXY_ADDR does not apply") || strings.Count(got.stderr, "WARNING") != 1 {
+		t.Errorf("want one warning about the proxy: %+v", got)
+	}
 }

@@ -13,6 +13,13 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
+// An OldServerError means that the old server cannot be used at all, for example because of its address, TLS or the token.
+type OldServerError struct{ Err error }
+
+func (e OldServerError) Error() string { return e.Err.Error() }
+
+func (e OldServerError) Unwrap() error { return e.Err }
+
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, apiPath)
 	if err != nil {

@@ -124,7 +124,7 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	m.mu.Unlock()
 
 	if _, err := m.From.Auth().Token().LookupSelfWithContext(ctx); err != nil {
-		return nil, fmt.Errorf("cannot look up the token on the old server: %w", err)
+		return nil, OldServerError{fmt.Errorf("cannot look up the token on the old server: %w", err)}
 	}
 
 	m.gains = gainCheck{}
