@@ -65,7 +65,8 @@ func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engin
 	}
 
 	data := map[string]any{}
-	for _, p := range slices.Concat(paths, exact) {
+	checked := slices.Concat(paths, exact)
+	for _, p := range checked {
 		if path, ok := known(strings.TrimPrefix(p, "/")); ok {
 			data[p] = acl.Capabilities(path)
 		} else {
@@ -74,20 +75,39 @@ func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engin
 	}
 
 	if len(paths) == 1 {
-		data["capabilities"] = data[paths[0]]
+		data["capabilities"] = data[checked[len(checked)-1]] // the exact spelling, if there are two
 	}
 	return &engine.Response{TopLevel: true, Data: data}, nil
 }
 
-// untrimmedPaths returns the items of a JSON array of paths that have outer spaces. As in Vault, a list parameter drops those.
+// untrimmedPaths returns the request's paths that have outer spaces. As in Vault, a list parameter drops those.
 // But "db " is another secret than "db", so the response has both.
 func untrimmedPaths(req *engine.Request) []string {
-	var body struct {
-		Paths []string `json:"paths"`
-	}
+	var body struct{ Paths, Path any }
 	if err := json.Unmarshal(req.Body, &body); err != nil {
-		return nil // paths is a string, in which spaces only surround commas
+		return nil
 	}
 
-	return slices.DeleteFunc(body.Paths, func(path string) bool { return path == strings.TrimSpace(path) })
+	var items []any
+	for _, value := range []any{body.Paths, body.Path} {
+		switch value := value.(type) {
+		case []any:
+			items = append(items, value...)
+		case string:
+			if !strings.Contains(value, ",") { // in a list, spaces only surround commas
+				items = append(items, value)
+			}
+		}
+	}
+
+	var paths []string
+	for _, item := range items {
+		path, _ := item.(string)
+		trimmed := strings.TrimSpace(path)
+		isName := trimmed != "" && !strings.ContainsAny(path, "\t\r\n")
+		if isName && path != trimmed {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }

@@ -15,6 +15,9 @@ func TestCapabilitiesOfAPathWithOuterSpaces(t *testing.T) {
 
 	for body, want := range map[string]string{
 		`{"paths":["kv/db ","kv/a"]}`: `{"kv/a":["deny"],"kv/db":["deny"],"kv/db ":["read"]}`,
+		`{"path":"kv/db "}`:           `{"capabilities":["read"],"kv/db":["deny"],"kv/db ":["read"]}`,
+		`{"path":["kv/db "]}`:         `{"capabilities":["read"],"kv/db":["deny"],"kv/db ":["read"]}`,
+		`{"path":"kv/db\n"}`:          `{"capabilities":["deny"],"kv/db":["deny"]}`,
 		`{"paths":"kv/db , kv/a"}`:    `{"kv/a":["deny"],"kv/db":["deny"]}`,
 	} {
 		got, err := json.Marshal(activetest.Data(t, s.Must(token, engine.Update, "sys/capabilities-self", body)))
