@@ -52,7 +52,8 @@ func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, 
 
 // printAccessReport requests a report below sys/access/ and prints it. It returns nil if the response is wrapped.
 func printAccessReport[T any](
-	ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string, text func(T) string,
+	ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string,
+	text func(T, nameFormat) string,
 ) (*T, error) {
 	path := "sys/access/" + route
 	query := map[string][]string{}
@@ -96,9 +97,9 @@ func printAccessReport[T any](
 
 	err = c.print(secret, func() string {
 		if c.OutIsTerminal {
-			return escapeInvisible(text(report))
+			return escapeInvisible(text(report, c.outName))
 		}
-		return text(report)
+		return text(report, plainName)
 	})
 	c.warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err

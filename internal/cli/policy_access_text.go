@@ -28,10 +28,10 @@ func (l *reportLines) add(format string, args ...any) {
 func (l reportLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
 
 // addHolder appends a blank line, the holder's name, and its subjects.
-func (l *reportLines) addHolder(h accessreport.Holder) {
+func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {
 	title := h.Kind
 	if h.Kind != accessreport.Token || h.Name != "token" { // "token" is the default display name
-		title += " " + h.Name
+		title += " " + format(h.Name)
 	}
 	switch {
 	case h.Tokens > 1:
@@ -39,7 +39,7 @@ func (l *reportLines) addHolder(h accessreport.Holder) {
 	case h.Kind == accessreport.Token:
 		title += " (accessor " + h.Accessor + ")"
 	case h.Kind == accessreport.Role:
-		title += " (" + h.Path + ")"
+		title += " (" + format(h.Path) + ")"
 	}
 	if h.Namespace != "" {
 		title += " in namespace " + h.Namespace
@@ -49,7 +49,7 @@ func (l *reportLines) addHolder(h accessreport.Holder) {
 	l.add("%s", title)
 	l.addField("for", strings.Join(h.Subjects, ", "))
 	l.addField("via", strings.Join(h.Via, ", "))
-	l.addField("entity", h.Entity)
+	l.addField("entity", format(h.Entity))
 }
 
 func (l *reportLines) addField(name, value string) {
@@ -83,32 +83,32 @@ func withinLimits(omissions []string) string {
 	return "."
 }
 
-func whoText(report accessreport.Who) string {
+func whoText(report accessreport.Who, format nameFormat) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.add("%s needs no policy. Even so, policy rules grant %s to the following:", report.Path, report.Capability)
+		l.add("%s needs no policy. Even so, policy rules grant %s to the following:", format(report.Path), report.Capability)
 	case report.Total == 0:
-		l.add("Nobody can %s %s%s", report.Capability, report.Path, withinLimits(report.Omissions))
+		l.add("Nobody can %s %s%s", report.Capability, format(report.Path), withinLimits(report.Omissions))
 	default:
-		l.add("Who can %s %s:", report.Capability, report.Path)
+		l.add("Who can %s %s:", report.Capability, format(report.Path))
 	}
 
 	for _, g := range report.Grants {
-		l.addHolder(g.Holder)
+		l.addHolder(g.Holder, format)
 		l.addRules(g.Rules)
 		l.addField("only", strings.Join(g.Phrases(), " and "))
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func explanationText(report accessreport.Explanation) string {
+func explanationText(report accessreport.Explanation, format nameFormat) string {
 	verdict := "Denied"
 	if report.Allowed {
 		verdict = "Allowed"
 	}
 	var l reportLines
-	l.add("%s: %s %s", verdict, report.Capability, report.Path)
+	l.add("%s: %s %s", verdict, report.Capability, format(report.Path))
 
 	summary := accessreport.Hint{Message: report.Summary, Rules: report.Rules}
 	for _, h := range append([]accessreport.Hint{summary}, report.Hints...) {
@@ -123,25 +123,25 @@ func explanationText(report accessreport.Explanation) string {
 	return l.withOmissions(report.Omissions)
 }
 
-func reviewText(report accessreport.Review) string {
+func reviewText(report accessreport.Review, format nameFormat) string {
 	var l reportLines
 	if len(report.Findings) == 0 {
 		l.add("Nothing needs attention%s", withinLimits(report.Omissions))
 	}
 	for _, f := range report.Findings {
-		l.addHolder(f.Holder)
+		l.addHolder(f.Holder, format)
 		l.add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func dryRunText(report accessreport.DryRun) string {
+func dryRunText(report accessreport.DryRun, format nameFormat) string {
 	outcome := "created"
 	if report.Exists {
 		outcome = "replaced"
 	}
 	var l reportLines
-	l.add("Dry run: the policy %s would be %s. Nothing was written.", report.Policy, outcome)
+	l.add("Dry run: the policy %s would be %s. Nothing was written.", format(report.Policy), outcome)
 	l.add("")
 
 	for _, r := range report.Rules {
@@ -163,12 +163,15 @@ func dryRunText(report accessreport.DryRun) string {
 	}
 
 	for _, effect := range report.Effects {
-		l.addHolder(effect.Holder)
+		l.addHolder(effect.Holder, format)
 		l.addField("only", strings.Join(accessreport.Conditions{If: effect.If}.Phrases(), " and "))
 		for _, change := range mergeActions(effect.Changes) {
-			names := change.Secrets
+			var names []string
+			for _, name := range change.Secrets {
+				names = append(names, format(name))
+			}
 			if more := change.Total - len(names); more > 0 {
-				names = append(slices.Clip(names), fmt.Sprintf("%d more", more))
+				names = append(names, fmt.Sprintf("%d more", more))
 			}
 
 			label := change.Change

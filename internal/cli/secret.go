@@ -23,7 +23,11 @@ func (s *screen) printSecret(secret *api.Secret) error {
 func (s *screen) secretTable(secret *api.Secret) string {
 	var rows []string
 	for _, f := range secretFields(secret) {
-		rows = append(rows, row(f.name, f.text))
+		text := fmt.Sprint(f.text)
+		if s.OutIsTerminal {
+			text = escapeInvisible(text)
+		}
+		rows = append(rows, row(s.outName(f.name), text))
 	}
 	rows = append(rows, s.mapRows(secret.Data)...)
 	if len(rows) == 0 {
