@@ -180,7 +180,8 @@ function Headers() {
                 }}
               >
                 <Note kind="warn">
-                  A Content-Security-Policy header replaces only the directives that it names. An incorrect value can prevent the UI from loading.
+                  A Content-Security-Policy header keeps the built-in directives that it does not name. Your policy also applies as written, so its default-src
+                  can block more. An incorrect value can prevent the UI from loading.
                 </Note>
                 <TextField label="Header" field="name" value={name} onChange={setName} code autoFocus />
                 <TextArea label="Values" field="values" hint="One per line." value={values} onChange={setValues} rows={2} code />
