@@ -37,9 +37,9 @@ func kvMoveCommand() *command {
 		usage: "[options] SOURCE TARGET", min: 2, max: 2, output: formatted,
 		help: `
 Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A new target also gets the
-source's settings, such as max_versions, if the token may read them. The period of delete_version_after starts again.
-A source is kept if it changed meanwhile, or if the copy would expire sooner. A secret that expires is not moved
-unless the token can read a setting that lets the copy expire too. You can repeat an interrupted run.
+source's settings, such as max_versions, if the token may read them. The period of delete_version_after starts
+again. A source is kept if it changed meanwhile, or if the copy would expire sooner. A secret that expires is not
+moved unless the token can read a setting that lets the copy expire too. You can repeat an interrupted run.
 
     $ {cmd} -recursive secret/old/ secret/new/
 

@@ -70,7 +70,8 @@ func (t *kvTransfer) checkExpiry() error {
 	case !t.original.isExpiring():
 		return nil
 	case !t.copied.isExpiring():
-		difference = fmt.Sprintf("%s never expires, although delete_version_after deletes its source at %s", t.target, expiryTime(t.original))
+		difference = fmt.Sprintf("%s never expires, although delete_version_after deletes its source at %s",
+			t.target, expiryTime(t.original))
 	default:
 		t.reportNewPeriod(t.copied)
 		return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"strings"
 
@@ -105,7 +104,7 @@ func (o *oldServer) warnOfUnusedVariables(sys IO, names ...string) {
 
 	for _, name := range names {
 		if own := oldServerVariable(name); sys.env(name) != "" && sys.env(own) == "" {
-			sys.complain(ansiYellow, fmt.Sprintf("WARNING! %s does not apply to the old server. If that server needs it, set %s.", name, own))
+			sys.complain(ansiYellow, "WARNING! "+name+" does not apply to the old server. If that server needs it, set "+own+".")
 		}
 	}
 }
