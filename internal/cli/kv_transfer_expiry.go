@@ -40,7 +40,9 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 
 	ofMount := config.versionLifetime()
 	ofSecret := max(plan.own.versionLifetime(), plan.added.versionLifetime())
-	allowsExpiry := config != nil || t.source.accessor == t.target.accessor // the source's mount evidently does
+	isSameMount := t.source.accessor == t.target.accessor
+	allowsExpiry := config != nil || isSameMount // the source's mount evidently does
+	inheritsFromMount := config == nil && isSameMount && plan.sourceHasNoLifetime
 	switch {
 	case ofMount < 0:
 		return 0, t.permanentCopyError("would not. Choose a mount that does not disable " + deleteVersionAfter)
@@ -50,6 +52,8 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 		return ofMount, nil
 	case ofSecret > 0 && allowsExpiry:
 		return ofSecret, nil
+	case inheritsFromMount: // unless a setting was removed since the write, which checkExpiry notices
+		return t.original.lifetime, nil
 	case len(plan.denied) > 0:
 		return 0, t.permanentCopyError("might not. Give the token the read capability on " + strings.Join(plan.denied, ", "))
 	}

@@ -43,6 +43,8 @@ type settingsPlan struct {
 	own, added, lost kvSettings // the target's, and those that it does and does not get
 	reason           string     // why some are lost
 	denied           []string   // the paths that the token may not read
+
+	sourceHasNoLifetime bool // its metadata is readable, and has no delete_version_after
 }
 
 // read returns nil if the token may not read the settings, which most moves do not require.
@@ -84,6 +86,7 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 	if err != nil {
 		return nil, err
 	}
+	plan.sourceHasNoLifetime = wanted != nil && wanted.versionLifetime() == 0
 	if !t.target.v2 {
 		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
 	}

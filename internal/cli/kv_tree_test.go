@@ -209,6 +209,9 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.kv("mv v2/new/a forever/x", 2, "might not", "forever/config")
 	t.expectField("forever/metadata/x", "", "null")
 	t.kv("mv v2/new/a v2/x", 0)
+
+	t.login("brief/data/* create read", "brief/delete/* update", "brief/metadata/* read")
+	t.kv("mv brief/b brief/c", 0, "starts again")
 }
 
 func (t *treeTest) explainsExpiry() {

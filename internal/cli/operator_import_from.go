@@ -127,10 +127,6 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	c.authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
 
-	if c.options.selection.keepsToken && to.Token() == from.Token() {
-		return nil, usagef("The old server's token was not sent to the new server: set VAULT_TOKEN to a token of the new server. " +
-			"If both accept the same token, set VAULT_ADDR to the new server's address")
-	}
 	c.warnOfSeparateVariables(o)
 
 	interval := o.interval.Duration

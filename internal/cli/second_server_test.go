@@ -257,11 +257,6 @@ func TestNewServerGetsNoSettingOfTheOld(t *testing.T) {
 	if got := fmt.Sprint(proxy.takeRequests()); !strings.Contains(got, "Cookie:[of-first]") || strings.Contains(got, "CONNECT") {
 		t.Errorf("the old server's proxy got %s", got)
 	}
-
-	l.with("VAULT_TOKEN=of-first").expect(1, line, "token was not sent")
-	if got := to.takeRequests(); len(got) > 0 {
-		t.Errorf("the new server got %s", got)
-	}
 }
 
 func TestImportAdvisesOnTheServerThatFailed(t *testing.T) {

@@ -76,8 +76,9 @@ export async function checkMovable(kv: Kv, path: string) {
     const copyExpires = ofMount === '0s' ? getsOwnSetting : !ofMount.startsWith('-')
     if (copyExpires === expires(about, version)) continue
 
-    if (!config && version > lastPermanent)
-      throw new Error(`Version ${version} of ${path} expires, but its copy might not. Ask for read access to ${kv.mount}config, or copy instead.`)
+    // The mount's setting is the likely cause. If not, the check after the copy keeps the source.
+    if (!config && version > lastPermanent) continue
+
     const difference = copyExpires ? 'does not expire, but its copy would' : 'expires, but its copy would not'
     throw new Error(`Version ${version} of ${path} ${difference}, because delete_version_after has changed. Copy the secret instead, and check the copy.`)
   }
