@@ -119,10 +119,11 @@ func (w certificateWorld) checkUntouched(t *testing.T, name, first string) {
 	}
 }
 
-// downgradeStatus makes the status one of an earlier release, which recorded no lease and planned its next sync for the next day.
+// downgradeStatus makes the status one of an earlier release, which has reissued the certificate after a rollback.
+// It records no lease, and plans its next sync much later.
 func (w certificateWorld) downgradeStatus(t *testing.T, name string) {
 	w.kubectl(t, "", "patch", "vaultpkisecret", name, "-n", w.namespace, "--subresource=status", "--type=merge", "-p",
-		`{"status":{"leased":null,"leaseDuration":null,"vaultClientMeta":null,"nextSyncTime":"2999-01-01T00:00:00Z"}}`)
+		`{"status":{"leaseSerialNumber":"00","leased":null,"nextSyncTime":"2999-01-01T00:00:00Z"}}`)
 }
 
 // Each certificate is replaced while it is still valid, although its token reaches the maximum TTL.
@@ -202,23 +203,25 @@ func testLeasedCertificateRestart(t *testing.T, p *plane) {
 
 func testLeasedCertificateUpgrade(t *testing.T, p *plane) {
 	w := newCertificateWorld(t, p, "leased-upgrade", map[string]any{"token_ttl": "1h"})
-	w.server.write(t, "pki/roles/revoked", map[string]any{"allow_any_name": true, "key_type": "ec", "ttl": "12h"})
+	role := map[string]any{"allow_any_name": true, "key_type": "ec", "ttl": "12h", "generate_lease": true}
+	w.server.write(t, "pki/roles/switched", role)
 	plain := w.request(t, "plain")
-	revoked := w.request(t, "revoked")
+	switched := w.request(t, "switched")
 	leased := w.request(t, "leased")
 
 	w.stop()
 	w.revokeTokens(t) // an earlier release logs out
-	w.server.write(t, "pki/revoke", map[string]any{"serial_number": revoked})
-	poll.Until(t, "the revocation", func() bool { return w.isRevoked(t, leased) })
-	for _, name := range []string{"plain", "revoked", "leased"} {
+	role["generate_lease"] = false
+	w.server.write(t, "pki/roles/switched", role)
+	poll.Until(t, "the revocations", func() bool { return w.isRevoked(t, leased) && w.isRevoked(t, switched) })
+	for _, name := range []string{"plain", "switched", "leased"} {
 		w.downgradeStatus(t, name)
 	}
 
 	w.start(t)
 	w.replaced(t, "leased", leased)
 	w.checkUntouched(t, "plain", plain)
-	w.checkUntouched(t, "revoked", revoked)
+	w.replaced(t, "switched", switched)
 
 	w.server.write(t, "sys/seal", nil)
 	w.downgradeStatus(t, "plain")

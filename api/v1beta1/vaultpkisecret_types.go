@@ -93,9 +93,12 @@ type VaultPKISecretStatus struct {
 	// LastRotation is when the certificate was issued, in Unix seconds.
 	// +optional
 	LastRotation int64 `json:"lastRotation,omitempty"`
-	// Leased is true if the certificate has a lease, because its role sets generate_lease. It is unset if that is unknown.
+	// LeaseSerialNumber names the certificate that the lease fields describe. An earlier release does not update them.
 	// +optional
-	Leased *bool `json:"leased,omitempty"`
+	LeaseSerialNumber string `json:"leaseSerialNumber,omitempty"`
+	// Leased is true if the certificate has a lease, because its role sets generate_lease.
+	// +optional
+	Leased bool `json:"leased,omitempty"`
 	// LeaseDuration is the TTL of the certificate's lease, in seconds.
 	// +optional
 	LeaseDuration int `json:"leaseDuration,omitempty"`

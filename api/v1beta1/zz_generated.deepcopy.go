@@ -1835,11 +1835,6 @@ func (in *VaultPKISecretSpec) DeepCopy() *VaultPKISecretSpec {
 func (in *VaultPKISecretStatus) DeepCopyInto(out *VaultPKISecretStatus) {
 	*out = *in
 	in.SyncStatus.DeepCopyInto(&out.SyncStatus)
-	if in.Leased != nil {
-		in, out := &in.Leased, &out.Leased
-		*out = new(bool)
-		**out = **in
-	}
 	out.VaultClientMeta = in.VaultClientMeta
 }
 

@@ -80,6 +80,8 @@ func TestGoodFor(t *testing.T) {
 	}
 	leased := func(seconds int) *v1beta1.VaultPKISecret {
 		pki := of(10_000, 13_600)
+		pki.Status.LeaseSerialNumber = pki.Status.SerialNumber
+		pki.Status.Leased = true
 		pki.Status.LeaseDuration = seconds
 		return pki
 	}
@@ -133,5 +135,15 @@ func TestSpecRefusesOtherPaths(t *testing.T) {
 	}
 	if _, err := (&Kind{}).Spec(&v1beta1.VaultPKISecret{Spec: v1beta1.VaultPKISecretSpec{Mount: "/team/pki/", Role: "web", IssuerRef: "root"}}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestChecksAfterAnUpgradeBecomeRarer(t *testing.T) {
+	var kind Kind
+	start := time.Unix(10_000, 0)
+	for _, test := range []struct{ after, want time.Duration }{{0, time.Minute}, {time.Hour, 6 * time.Minute}, {99 * time.Hour, time.Hour}} {
+		if got := kind.upgradeCheckInterval(start.Add(test.after)); got > test.want || got < test.want*3/4 {
+			t.Errorf("after %s: got %s, want a little under %s", test.after, got, test.want)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	vault "github.com/hashicorp/vault/api"
@@ -30,6 +31,8 @@ type Kind struct {
 	Auths  vaultauth.Resolver
 	Pool   *vaultclient.Pool
 	Shapes transform.Library
+
+	firstCheck atomic.Int64 // in Unix seconds; see upgradeCheckInterval
 }
 
 // +kubebuilder:rbac:groups=secrets.hashicorp.com,resources=vaultpkisecrets,verbs=get;list;watch;patch
@@ -64,7 +67,7 @@ func (k *Kind) Read(ctx context.Context, pki *v1beta1.VaultPKISecret, held synce
 		return describe(pki, nil, wait), nil
 	}
 	if wait == 0 {
-		return k.issue(ctx, login, pki, held, offset, false)
+		return k.issue(ctx, login, pki, held, offset)
 	}
 	if !mayBeLeased(&pki.Status) {
 		return describe(pki, &login, wait), nil
@@ -81,7 +84,7 @@ func (k *Kind) Read(ctx context.Context, pki *v1beta1.VaultPKISecret, held synce
 		return describe(pki, &login, min(wait, check.wait)), nil
 	}
 
-	content, err := k.issue(ctx, login, pki, held, offset, check.revoked)
+	content, err := k.issue(ctx, login, pki, held, offset)
 	if problem, ok := condition.As(err); ok && check.revoked {
 		message := fmt.Sprintf("certificate %s is revoked, and cannot be replaced: %s", pki.Status.SerialNumber, problem.Message)
 		return nil, &condition.Problem{Reason: problem.Reason, Message: message, Cause: problem.Cause}
@@ -104,9 +107,9 @@ func describe(pki *v1beta1.VaultPKISecret, login *vaultclient.Login, next time.D
 	return content
 }
 
-// issue gets a new certificate. revoked is true if the only reason is that the current one is revoked.
+// issue gets a new certificate.
 func (k *Kind) issue(
-	ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret, held syncer.Held, offset time.Duration, revoked bool,
+	ctx context.Context, login vaultclient.Login, pki *v1beta1.VaultPKISecret, held syncer.Held, offset time.Duration,
 ) (*syncer.Content, error) {
 	rules, err := k.Shapes.Resolve(ctx, pki.Namespace, pki.Spec.Destination.Transformation)
 	if err != nil {
@@ -126,13 +129,6 @@ func (k *Kind) issue(
 		return nil, err
 	}
 
-	// Only a response shows whether the role generates leases. If it does not, someone revoked an earlier release's certificate on purpose.
-	leased := response.LeaseID != ""
-	if revoked && pki.Status.Leased == nil && !leased {
-		pki.Status.Leased = new(false)
-		return describe(pki, &login, max(goodFor(pki, true, offset, time.Now()), leastWait)), nil
-	}
-
 	data, err := rules.Apply(pki, transform.Input{Secrets: response.Data, Raw: response.Data, SaltKey: held.SaltKey})
 	if err != nil {
 		return nil, err
@@ -143,7 +139,8 @@ func (k *Kind) issue(
 		status.SerialNumber = issued.serial
 		status.Expiration = issued.expiration
 		status.LastRotation = time.Now().Unix()
-		status.Leased = &leased
+		status.LeaseSerialNumber = issued.serial
+		status.Leased = response.LeaseID != ""
 		status.LeaseDuration = response.leaseDuration
 		status.VaultClientMeta = response.leaseOwner
 	}

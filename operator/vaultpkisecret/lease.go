@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -13,16 +14,28 @@ import (
 
 // If a role sets generate_lease, the server revokes each certificate with its lease, and so with the token that requested it.
 
-// revocationInterval is the longest time between two checks of a certificate that may have a lease.
+// revocationInterval is the longest time between two checks of a certificate with a lease.
 const revocationInterval = time.Minute
 
-func isLeased(status *v1beta1.VaultPKISecretStatus) bool {
-	return status.Leased != nil && *status.Leased
+// isLeaseKnown is false if an earlier release, which records no leases, has issued the certificate.
+func isLeaseKnown(status *v1beta1.VaultPKISecretStatus) bool {
+	return status.LeaseSerialNumber != "" && status.LeaseSerialNumber == status.SerialNumber
 }
 
-// mayBeLeased also covers a status of an earlier release, which did not record leases.
+func isLeased(status *v1beta1.VaultPKISecretStatus) bool {
+	return isLeaseKnown(status) && status.Leased
+}
+
 func mayBeLeased(status *v1beta1.VaultPKISecretStatus) bool {
-	return status.Leased == nil || *status.Leased
+	return !isLeaseKnown(status) || status.Leased
+}
+
+// upgradeCheckInterval is for an earlier release's certificate. Most have no lease, and that release's tokens usually expire soon
+// after the upgrade. So the checks become rarer, and spread out.
+func (k *Kind) upgradeCheckInterval(now time.Time) time.Duration {
+	k.firstCheck.CompareAndSwap(0, now.Unix())
+	interval := min(max(now.Sub(time.Unix(k.firstCheck.Load(), 0))/10, revocationInterval), time.Hour)
+	return interval - rand.N(interval/4)
 }
 
 // leaseCheck is the result of checking a certificate's lease.
@@ -41,7 +54,7 @@ func (k *Kind) checkLease(ctx context.Context, login vaultclient.Login, pki *v1b
 		return leaseCheck{revoked: true}, nil
 	}
 	if !isLeased(&pki.Status) {
-		return leaseCheck{wait: revocationInterval}, nil // its token is unknown
+		return leaseCheck{wait: k.upgradeCheckInterval(time.Now())}, nil
 	}
 
 	var check leaseCheck
@@ -77,7 +90,7 @@ func leaseGoodFor(status *v1beta1.VaultPKISecretStatus, now time.Time) time.Dura
 	duration := throttle.Seconds(status.LeaseDuration)
 	expiry := time.Unix(status.LastRotation, 0).Add(duration)
 	expiresFirst := duration > 0 && expiry.Add(rounding).Before(time.Unix(status.Expiration, 0))
-	if !expiresFirst {
+	if !isLeased(status) || !expiresFirst {
 		return longest
 	}
 	return max(expiry.Add(-duration/10).Sub(now), 0)

@@ -507,9 +507,13 @@ spec:
                 description: LeaseDuration is the TTL of the certificate's lease,
                   in seconds.
                 type: integer
+              leaseSerialNumber:
+                description: LeaseSerialNumber names the certificate that the lease
+                  fields describe. An earlier release does not update them.
+                type: string
               leased:
                 description: Leased is true if the certificate has a lease, because
-                  its role sets generate_lease. It is unset if that is unknown.
+                  its role sets generate_lease.
                 type: boolean
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
