@@ -39,7 +39,7 @@ func kvMoveCommand() *command {
 Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A new target also gets the
 source's settings, such as max_versions, if the token may read them. The period of delete_version_after starts
 again. A source is kept if it changed meanwhile, or if the copy would expire sooner. A secret that expires is not
-moved unless the token can read a setting that lets the copy expire too. You can repeat an interrupted run.
+moved unless its copy expires too. You can repeat an interrupted run.
 
     $ {cmd} -recursive secret/old/ secret/new/
 
@@ -65,7 +65,7 @@ func (k *kvCopy) setup(f *flag.FlagSet) action {
 	f.BoolVar(&k.force, "force", false,
 		"Overwrite targets that differ. KV version 2 keeps their old versions, up to max_versions. Version 1 keeps none.")
 	f.BoolVar(&k.dryRun, "dry-run", false,
-		"Print the plan, and change nothing. This does not check whether the token may write or delete, or when a new copy would expire.")
+		"Print the plan, and change nothing. This does not check whether the token may write or delete, and may miss when a copy would expire.")
 	return request(k.run).action()
 }
 

@@ -24,6 +24,8 @@ type kvTransfer struct {
 	newMetadata bool       // the target gets other custom metadata
 	newSettings kvSettings // what a move has yet to write to the target
 	result      copyResult
+
+	needsSettings bool // without newSettings, the copy would expire later or never
 }
 
 // transfer handles the secret at a relative name. The result is valid even with an error.
@@ -114,7 +116,7 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 	}
 
 	if t.copied.exists() { // a dry run may have no copy
-		if err := t.checkExpiry(); err != nil {
+		if err := t.checkExpiry(ctx); err != nil {
 			return "", err
 		}
 	}
@@ -162,7 +164,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 		return copyCopied, nil
 	}
 
-	if mustExpire {
+	if t.needsSettings && len(t.newSettings) > 0 {
 		if err := t.writeSettingsFirst(ctx); err != nil {
 			return "", err
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// checkPlannedExpiry refuses to move an expiring secret before anything is written, unless the copy is known to expire too.
+// checkPlannedExpiry refuses to move an expiring secret before anything is written, unless the copy is likely to expire too.
 func (t *kvTransfer) checkPlannedExpiry(ctx context.Context, plan *settingsPlan) error {
 	lifetime, err := t.plannedLifetime(ctx, plan)
 	if err != nil {
@@ -42,7 +42,9 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 	ofSecret := max(plan.own.versionLifetime(), plan.added.versionLifetime())
 	isSameMount := t.source.accessor == t.target.accessor
 	allowsExpiry := config != nil || isSameMount // the source's mount evidently does
-	inheritsFromMount := config == nil && isSameMount && plan.sourceHasNoLifetime
+	mayInherit := config == nil && isSameMount && !plan.overwrites
+	mountDecides := ofMount > 0 && ofMount <= ofSecret
+	t.needsSettings = plan.added.versionLifetime() > 0 && !mountDecides
 	switch {
 	case ofMount < 0:
 		return 0, t.permanentCopyError("would not. Choose a mount that does not disable " + deleteVersionAfter)
@@ -52,7 +54,7 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 		return ofMount, nil
 	case ofSecret > 0 && allowsExpiry:
 		return ofSecret, nil
-	case inheritsFromMount: // unless a setting was removed since the write, which checkExpiry notices
+	case mayInherit: // only the write can tell, and checkExpiry deletes a permanent copy again
 		return t.original.lifetime, nil
 	case len(plan.denied) > 0:
 		return 0, t.permanentCopyError("might not. Give the token the read capability on " + strings.Join(plan.denied, ", "))
@@ -66,13 +68,15 @@ func (t *kvTransfer) permanentCopyError(ending string) error {
 }
 
 // checkExpiry compares when the source and its copy are deleted. A move keeps the source if the copy expires sooner, or never.
-func (t *kvTransfer) checkExpiry() error {
+func (t *kvTransfer) checkExpiry(ctx context.Context) error {
 	var difference string
 	switch {
 	case t.copied.expiresBefore(t.original):
 		difference = fmt.Sprintf("%s expires at %s, because of delete_version_after", t.target, expiryTime(t.copied))
 	case !t.original.isExpiring():
 		return nil
+	case !t.copied.isExpiring() && t.move && t.written:
+		return t.deletePermanentCopy(ctx)
 	case !t.copied.isExpiring():
 		difference = fmt.Sprintf("%s never expires, although delete_version_after deletes its source at %s",
 			t.target, expiryTime(t.original))
@@ -86,6 +90,14 @@ func (t *kvTransfer) checkExpiry() error {
 	}
 	t.warnf("%s.", difference)
 	return nil
+}
+
+// deletePermanentCopy does at once what delete_version_after would do to the source. It always returns an error.
+func (t *kvTransfer) deletePermanentCopy(ctx context.Context) error {
+	if err := t.client.put(ctx, t.target.apiPath("delete"), map[string]any{"versions": []int64{t.copied.version}}); err != nil {
+		return fmt.Errorf("%s was kept, because its copy never expires. Delete %s yourself, as the move could not: %w", t.source, t.target, err)
+	}
+	return t.permanentCopyError(`did not, and was deleted again. First run "vault kv metadata put" with -delete-version-after on it`)
 }
 
 // reportNewPeriod leaves it to the summary that the period starts again. Only a longer period gets a warning.

@@ -43,8 +43,7 @@ type settingsPlan struct {
 	own, added, lost kvSettings // the target's, and those that it does and does not get
 	reason           string     // why some are lost
 	denied           []string   // the paths that the token may not read
-
-	sourceHasNoLifetime bool // its metadata is readable, and has no delete_version_after
+	overwrites       bool       // the target has data
 }
 
 // read returns nil if the token may not read the settings, which most moves do not require.
@@ -57,7 +56,7 @@ func (p *settingsPlan) read(ctx context.Context, client *kvClient, path string) 
 	return settings, err
 }
 
-// planMove decides which settings a move writes. If the write must expire, it refuses the move unless it knows that it would.
+// planMove decides which settings a move writes. If the write must expire, it refuses the move if it may not.
 func (t *kvTransfer) planMove(ctx context.Context, target kvSecret, writeMustExpire bool) error {
 	t.result.Warnings = nil
 	plan, err := t.planSettings(ctx, target)
@@ -66,6 +65,7 @@ func (t *kvTransfer) planMove(ctx context.Context, target kvSecret, writeMustExp
 	}
 
 	if writeMustExpire {
+		plan.overwrites = target.exists()
 		if err := t.checkPlannedExpiry(ctx, plan); err != nil {
 			return err
 		}
@@ -86,7 +86,6 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 	if err != nil {
 		return nil, err
 	}
-	plan.sourceHasNoLifetime = wanted != nil && wanted.versionLifetime() == 0
 	if !t.target.v2 {
 		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
 	}
@@ -123,10 +122,6 @@ func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
 
 // writeSettingsFirst creates the target's metadata before its data. It checks that the data can follow, so that no empty entry stays.
 func (t *kvTransfer) writeSettingsFirst(ctx context.Context) error {
-	if len(t.newSettings) == 0 {
-		return nil
-	}
-
 	path := t.target.apiPath("data")
 	response, err := t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}})
 	if affectsAllPaths(err) {
@@ -152,8 +147,7 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 	}
 
 	err := t.client.put(ctx, t.target.apiPath("metadata"), settings)
-	needsSettings := t.original.isExpiring() && settings.versionLifetime() > 0
-	isFatal := needsSettings || affectsAllPaths(err)
+	isFatal := t.needsSettings || affectsAllPaths(err)
 	if err != nil && isFatal {
 		return fmt.Errorf("cannot set %s on %s: %w", strings.Join(sortedKeys(settings), ", "), t.target, err)
 	}

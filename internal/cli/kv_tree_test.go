@@ -193,10 +193,12 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.kv("mv v2/new/a v2/x", 2, "cannot set delete_version_after", "permission denied")
 	t.expect(treeMissing, "v2/x")
 	t.login("v2/data/* create read", "v2/delete/* update")
+	t.kv("mv v2/new/a v2/tried", 2, "was kept", "v2/tried did not, and was deleted again")
+	t.expect(treeMissing, "v2/tried")
 	for _, flag := range []string{"-dry-run ", ""} {
-		t.kv("mv "+flag+"v2/new/a v2/x", 2, "was kept", "v2/x might not", "v2/metadata/new/a, v2/metadata/x, v2/config")
+		t.kv("mv -force "+flag+"v2/new/a v2/other", 2, "was kept", "v2/other might not", "v2/metadata/new/a, v2/metadata/other, v2/config")
 	}
-	t.expect(treeMissing, "v2/x")
+	t.expect(treeOther, "v2/other")
 	t.expect(treeData, "v2/new/a")
 
 	rules := []string{"v2/delete/* update", "+/metadata/* create read update", "sys/capabilities-self update"}
@@ -210,8 +212,12 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.expectField("forever/metadata/x", "", "null")
 	t.kv("mv v2/new/a v2/x", 0)
 
-	t.login("brief/data/* create read", "brief/delete/* update", "brief/metadata/* read")
+	t.login("brief/data/* create read", "brief/delete/* update")
 	t.kv("mv brief/b brief/c", 0, "starts again")
+
+	t.write("brief/metadata/c", `{"delete_version_after":"9999h","max_versions":3}`)
+	t.login("brief/data/* create read", "brief/delete/* update", "brief/metadata/* read", "brief/config read")
+	t.kv("mv brief/c brief/d", 0, "not copied")
 }
 
 func (t *treeTest) explainsExpiry() {

@@ -84,7 +84,7 @@ func shellWord(text string) string {
 
 // warnOfOuterSpace is for a path that is taken exactly. If the space is a mistake, a deletion would succeed but delete nothing.
 func (sys IO) warnOfOuterSpace(arg string) {
-	if arg != strings.Trim(arg, " ") {
+	if hasTrimmableSpace(arg) {
 		sys.complain(ansiYellow, "WARNING! The path "+strconv.Quote(arg)+" begins or ends with a space, which is part of the name.")
 	}
 }

@@ -4,12 +4,15 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"unicode"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
-// removalPath matches the writes that delete or revoke what their path names.
-var removalPath = lazyregexp.New(`/(delete|destroy|revoke-prefix|revoke-force)/`)
+// prefixRevocationPath matches the writes that revoke what their path names.
+var prefixRevocationPath = lazyregexp.New(`(^|/)sys/(leases/)?revoke-(prefix|force)/`)
 
 // resolvePathArguments decides, before a command runs, whether a space at either end of a path is part of the name.
 // Vault's CLI trims it and scripts rely on that, but "db" and "db " can both exist. Arguments that are not named here are exact.
@@ -23,23 +26,26 @@ func (c *call) resolvePathArguments(ctx context.Context) {
 		c.args[1] = c.trimPath(c.args[1])
 
 	case "read", "write", "patch", "list", "scan":
-		if removalPath().MatchString(c.args[0]) {
+		if prefixRevocationPath().MatchString(c.args[0]) {
 			c.warnOfOuterSpace(c.args[0])
 			return
 		}
 		c.args[0] = c.resolveSecretPath(ctx, c.args[0])
 	case "kv get", "kv put", "kv patch", "kv rollback", "kv undelete", "kv metadata get", "kv metadata put", "kv metadata patch",
 		"policy explain", "policy who":
-		c.trimFlags("mount")
+		c.resolveMountFlag(ctx)
 		c.args[0] = c.resolveSecretPath(ctx, c.args[0])
+	case "token capabilities":
+		last := len(c.args) - 1
+		c.args[last] = c.resolveSecretPath(ctx, c.args[last])
 
 	case "kv list", "kv stale":
-		c.trimFlags("mount")
+		c.resolveMountFlag(ctx)
 		if len(c.args) > 0 && c.flagText("recursive") != "true" {
 			c.args[0] = c.resolveSecretPath(ctx, c.args[0])
 		}
 	case "kv cp", "kv edit", "kv diff":
-		c.trimFlags("mount")
+		c.resolveMountFlag(ctx)
 	case "secrets enable", "auth enable", "audit enable", "login":
 		c.trimFlags("path")
 	case "ssh":
@@ -89,6 +95,20 @@ func (c *call) trimPath(path string) string {
 	return strings.TrimSpace(path)
 }
 
+// resolveMountFlag trims -mount, unless a mount has exactly that name.
+func (c *call) resolveMountFlag(ctx context.Context) {
+	path := c.flagText("mount")
+	if !hasTrimmableSpace(path) {
+		return
+	}
+
+	if _, mount := c.findMount(ctx, cleanPath(path)); stringField(mount, "path") == mountPath(path) {
+		c.warnOfOuterSpace(path)
+		return
+	}
+	c.trimFlags("mount")
+}
+
 // resolveSecretPath is trimPath, unless a KV secret or folder has exactly that name. Only a path with such a space costs requests.
 func (c *call) resolveSecretPath(ctx context.Context, path string) string {
 	if hasTrimmableSpace(path) && c.existsInKV(ctx, cleanPath(c.flagText("mount")+"/"+cleanPath(path))) {
@@ -98,11 +118,11 @@ func (c *call) resolveSecretPath(ctx context.Context, path string) string {
 	return c.trimPath(path)
 }
 
-// existsInKV reports whether the token can see path in a KV engine. It reads from no other engine, where that could create credentials.
-func (c *call) existsInKV(ctx context.Context, path string) bool {
+// findMount returns the mount of path, without data if it is unknown. Its client neither wraps nor only prints a request.
+func (c *call) findMount(ctx context.Context, path string) (*api.Client, *api.Secret) {
 	client, err := c.client()
 	if err != nil {
-		return false // the command reports it
+		return nil, &api.Secret{} // the command reports it
 	}
 	client.SetOutputCurlString(false)
 	client.SetOutputPolicy(false)
@@ -111,9 +131,15 @@ func (c *call) existsInKV(ctx context.Context, path string) bool {
 
 	mount, err := preflight(ctx, client, path)
 	if err != nil || mount == nil {
-		return false
+		return nil, &api.Secret{}
 	}
-	if strings.HasPrefix(stringField(mount, "path"), " ") {
+	return client, mount
+}
+
+// existsInKV reports whether the token can see path in a KV engine. It reads from no other engine, where that could create credentials.
+func (c *call) existsInKV(ctx context.Context, path string) bool {
+	client, mount := c.findMount(ctx, path)
+	if strings.HasPrefix(stringField(mount, "path"), " ") && !c.given("mount") {
 		return true // the space belongs to the mount
 	}
 	if !slices.Contains([]string{"kv", "generic", "cubbyhole", "ns_cubbyhole"}, stringField(mount, "type")) {
@@ -127,6 +153,9 @@ func (c *call) existsInKV(ctx context.Context, path string) bool {
 		target.key = strings.TrimPrefix(path, target.mount)
 		candidates = []string{target.path("metadata"), target.path("data")}
 		if c.words[1] != "kv" { // the path may already have a section
+			if section, _, _ := strings.Cut(target.key, "/"); section == "delete" || section == "destroy" {
+				return true // a deletion never falls back to another name
+			}
 			candidates = append(candidates, path)
 		}
 	}
@@ -144,10 +173,10 @@ func (c *call) existsInKV(ctx context.Context, path string) bool {
 // exactSpelling returns a spelling of path that no command trims. A final slash alone would make it a folder for some commands.
 func exactSpelling(path string) string {
 	path = strings.Trim(path, lineSpace)
-	if strings.HasPrefix(path, " ") {
+	if path != strings.TrimLeftFunc(path, unicode.IsSpace) {
 		path = "/" + path
 	}
-	if strings.HasSuffix(path, " ") {
+	if path != strings.TrimRightFunc(path, unicode.IsSpace) {
 		path += "/."
 	}
 	return path

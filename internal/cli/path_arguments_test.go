@@ -50,6 +50,7 @@ func (t namesTest) trimsStraySpaces() {
 		{"write| v1/dir/app |k=one", "to: v1/dir/app\n"},
 		{"read|-field=k|v1/dir/app ", "one"},
 		{"list|v1/dir ", "app"},
+		{"write|v1/jobs/delete/app |k=one", "to: v1/jobs/delete/app\n"},
 		{"read|v2/config ", "max_versions"},
 		{"policy|who|v2/app ", "v2/data/app"},
 		{"path-help| v1/", "DESCRIPTION"},
@@ -79,7 +80,7 @@ func (t namesTest) prefersExistingNames() {
 	t.put(treeData, "v2/db", "v2/dir/other", "v1/db")
 
 	for _, step := range [][2]string{
-		{"kv|get|-mount=v1 /|db", "exact"},
+		{"kv|get|-mount=v1 |db", "exact"},
 		{"kv|put| v1/db|k=new", "to:  v1/db"},
 		{"kv|list|v2/dir ", "inner"},
 		{"read|v2/data/db ", "exact"},
@@ -102,7 +103,8 @@ func (t namesTest) prefersExistingNames() {
 func (t namesTest) deletesExactly() {
 	t.put(treeData, "v2/db", "v1/db")
 	for _, line := range []string{
-		"kv|delete|v2/db ", "kv|destroy|-versions=1|v2/db ", "kv|metadata|delete|-mount=v2| db", "delete|v1/db ", "secrets|disable|v1 ",
+		"kv|delete|v2/db ", "kv|destroy|-versions=1|v2/db ", "kv|metadata|delete|-mount=v2| db", "delete|v1/db ", "delete|v1/db \r", "delete|v1/db\u00a0",
+		"secrets|disable|v1 ",
 		"write|v2/destroy/db |versions=1", "write|v2/delete/db |versions=1", "write|-f|sys/leases/revoke-prefix/v1 ",
 	} {
 		t.expectOutput(line, 0, "which is part of the name")

@@ -17,13 +17,13 @@ func (f Facts) checkAppsRole(c *Check) {
 	fix := "# If a VaultAuthRole manages the role, add token_max_ttl: 4h to its spec.data instead\n"
 	if f.Recommended == "" {
 		fix += "# Leases expire with their token, so any dynamic credentials of this role will be replaced every 4 hours\n" +
-			"# Tokens that were already renewed for longer stay valid. If the role's token_ttl is longer, add token_ttl=4h\n" +
+			"# Tokens that were already renewed for longer stay valid. If token_ttl is longer, add token_ttl=4h\n" +
 			LimitAppsRoleCommand
 	} else {
 		fix += "# Save your kit here as recovery-kit.yaml. Then:\n" + f.rerunSetup()
 	}
 
 	c.add(Warning, "apps_role_unlimited", fix,
-		"The role apps has no token_max_ttl, so a deleted namespace's token can read its next owner's secrets for %s",
+		"The role apps has no token_max_ttl, so a deleted namespace's token can read its next owner's secrets for up to %s",
 		duration(f.AppsRoleFallbackTTL))
 }
