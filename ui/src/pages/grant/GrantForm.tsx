@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { reportOptions } from '../../api/access'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import type { Capability } from '../../api/queries'
 import { session } from '../../api/session'
 import { useGrants } from '../../api/useGrants'
@@ -133,7 +133,7 @@ function describeLevel(target: Target, level: Level) {
 
 function GranteeField({ all, value, onChange }: { all: Grantee[]; value?: Grantee; onChange: (grantee?: Grantee) => void }) {
   const [filter, setFilter] = useState('')
-  const matches = all.filter((grantee) => foldCase(grantee.label).includes(foldCase(filter.trim())))
+  const matches = all.filter((grantee) => foldForSearch(grantee.label).includes(foldForSearch(filter.trim())))
   const shown = matches.slice(0, maxOptions)
   if (value && !shown.some((grantee) => grantee.id === value.id)) shown.unshift(value)
   const prompt = matches.length > maxOptions ? `Choose one of the first ${maxOptions}…` : 'Choose…'

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { Badge, Button, Name, Select, TextField } from '../../kit'
 import { useField } from '../../kit/inputs'
 import { named, type Of } from './identity'
@@ -25,7 +25,7 @@ export function Pick({ label, field, of, value, onChange, without, disabled }: P
   const labels = new Map(data.map((n) => [n.id, n.label]))
   const nameOf = (id: string) => labels.get(id) ?? id
   const taken = new Set([without, ...value])
-  const left = data.filter((n) => !taken.has(n.id) && foldCase(`${n.label} ${n.name} ${n.id}`).includes(foldCase(filter.trim())))
+  const left = data.filter((n) => !taken.has(n.id) && foldForSearch(`${n.label} ${n.name} ${n.id}`).includes(foldForSearch(filter.trim())))
   const prompt =
     left.length > maxOptions ? `Add one of the first ${maxOptions}…` : left.length > 0 || isPending ? 'Add…' : filter ? 'No matches' : 'Nothing left to add'
   return (

@@ -1,5 +1,5 @@
 import { type ComponentProps, useRef, useState } from 'react'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { Button, counted, Empty, SearchField, Table } from '../../kit'
 import './lists.css'
 
@@ -19,7 +19,7 @@ export function FilteredTable<Row>({ rows, one, text, empty, minRowsToFilter = 9
   const [filter, setFilter] = useState('')
   const [limit, setLimit] = useState(pageSize)
   const list = useRef<HTMLDivElement>(null)
-  const matches = rows.filter((row) => foldCase((text ?? table.id)(row)).includes(foldCase(filter.trim())))
+  const matches = rows.filter((row) => foldForSearch((text ?? table.id)(row)).includes(foldForSearch(filter.trim())))
   return (
     <div ref={list}>
       {(rows.length >= minRowsToFilter || filter) && (

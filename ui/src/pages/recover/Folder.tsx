@@ -2,7 +2,7 @@ import '../secrets/secrets.css'
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react'
 import { isForbidden } from '../../api/errors'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { allows, capabilities } from '../../api/queries'
 import { counted, Empty, PageHead, SearchField } from '../../kit'
 import { Loaded } from '../../kit/parts'
@@ -66,7 +66,7 @@ function Names({ outcome, onDone, ...place }: Place & { outcome: ReactNode; onDo
 
 function Filtered({ mount, folder, names }: { mount: string; folder: string; names: string[] }) {
   const [filter, setFilter] = useState('')
-  const wanted = useDeferredValue(foldCase(filter.trim()))
+  const wanted = useDeferredValue(foldForSearch(filter.trim()))
   const shown = useMemo(() => names.filter((n) => holds(n, wanted)), [names, wanted])
   const box = useRef<HTMLDivElement>(null)
   const find = (selector: string) => box.current?.querySelector<HTMLElement>(selector)

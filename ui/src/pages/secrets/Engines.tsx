@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { lazy, Suspense, useState } from 'react'
 import { remove } from '../../api/client'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Name, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
@@ -31,7 +31,7 @@ export default function Engines() {
     .map(([path, m]) => ({ path, ...m }))
     .filter((m) => !own.has(m.type))
     .sort((a, b) => (a.path < b.path ? -1 : 1))
-  const rows = all.filter((r) => foldCase(`${r.path} ${r.type} ${r.description}`).includes(foldCase(filter)))
+  const rows = all.filter((r) => foldForSearch(`${r.path} ${r.type} ${r.description}`).includes(foldForSearch(filter)))
   const changed = () => mountsChanged(client)
   const entries = (path: string, type: string): MenuEntry[] =>
     type === 'cubbyhole'

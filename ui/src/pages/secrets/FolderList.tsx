@@ -1,5 +1,5 @@
 import { type KeyboardEvent, useDeferredValue, useEffect, useMemo, useRef, useState } from 'react'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { counted, Empty, SearchField, Segments } from '../../kit'
 import { Below } from './Below'
@@ -16,7 +16,7 @@ const scopes: { value: 'here' | 'below'; label: string }[] = [
 /** The names in a folder, with their filter and the actions for the selected ones. */
 export function FolderList({ kv, folder, names }: { kv: Kv; folder: string; names: string[] }) {
   const [filter, setFilter] = useState('')
-  const wanted = useDeferredValue(foldCase(filter.trim()))
+  const wanted = useDeferredValue(foldForSearch(filter.trim()))
   const [scope, setScope] = useState<'here' | 'below'>('here')
   const [count, setCount] = useState('')
   const selection = useSelection()

@@ -43,9 +43,10 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
     if (!settled.has(target)) await copySecret(kv, source, target)
   })
   if (!move) return names.length
+
+  await each('Checking', (source, target) => checkSameExpiry(kv, source, target))
   await each('Deleting', async (source, target) => {
     if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was being copied, so it was not deleted. Compare it with ${target}.`)
-    await checkSameExpiry(kv, source, target)
     await removeAll(kv, source, move)
   })
   return names.length

@@ -4,7 +4,7 @@ import { type Envelope, list, readIn, remove, request, type WrapInfo, writeIn } 
 import { now } from '../../api/clock'
 import { ApiError, isMissing } from '../../api/errors'
 import type { Keys, KvAttributedVersion, KvSecret } from '../../api/generated'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import type { Confirmed } from '../../api/permits'
 import { mounts } from '../../api/queries'
 import type { Data } from './data'
@@ -59,7 +59,7 @@ export const names = (kv: Kv, folder: string) =>
   })
 
 /** Whether a name has every one of the words, which are in lower case. */
-export const holds = (name: string, words: string) => words.split(/\s+/).every((w) => foldCase(name).includes(w))
+export const holds = (name: string, words: string) => words.split(/\s+/).every((w) => foldForSearch(name).includes(w))
 
 export const scanPage = 2000
 

@@ -46,9 +46,7 @@ export async function checkSameExpiry(kv: Kv, from: string, to: string) {
   for (const [i, version] of readable(source).entries()) {
     if (expires(source, version) === expires(target, copies[i])) continue
     const difference = expires(source, version) ? 'expires, but its copy does not' : 'does not expire, but its copy does'
-    throw new Error(
-      `Version ${version} of ${from} ${difference}, because delete_version_after has changed. Both secrets were kept. Check ${to}, and delete one of them.`,
-    )
+    throw new Error(`Version ${version} of ${from} ${difference}. Both secrets were kept. Check ${to}, and delete one of them.`)
   }
 }
 
@@ -58,7 +56,7 @@ export const moveQuestion = (from: string, to: string) => ({
   action: 'Move',
 })
 
-/** Refuses, before anything is written, a move that would lose a deleted version or change which versions expire. */
+/** Refuses a move that would lose a deleted version or, as far as the token can tell, change which versions expire. */
 export async function checkMovable(kv: Kv, path: string) {
   if (!kv.v2) return
   const about = await settings(kv, path)
@@ -80,7 +78,7 @@ export async function checkMovable(kv: Kv, path: string) {
     if (!config && version > lastPermanent) continue
 
     const difference = copyExpires ? 'does not expire, but its copy would' : 'expires, but its copy would not'
-    throw new Error(`Version ${version} of ${path} ${difference}, because delete_version_after has changed. Copy the secret instead, and check the copy.`)
+    throw new Error(`Version ${version} of ${path} ${difference}. Copy the secret instead, and check the copy’s delete_version_after.`)
   }
 }
 

@@ -4,7 +4,7 @@ import { list, write } from '../../api/client'
 import { ApiError } from '../../api/errors'
 import type { SysTokenInfo } from '../../api/generated'
 import { limited } from '../../api/limit'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { actorName } from '../identity/actorName'
 import { named } from '../identity/identity'
@@ -50,7 +50,7 @@ const batches = (mayLookUp: boolean) =>
 
 const loginName = (token?: SysTokenInfo) => token && actorName({ displayName: token.display_name, metadata: token.meta })
 
-const anyContains = (texts: (string | undefined)[], typed: string) => !typed || texts.some((text) => foldCase(text ?? '').includes(foldCase(typed)))
+const anyContains = (texts: (string | undefined)[], typed: string) => !typed || texts.some((text) => foldForSearch(text ?? '').includes(foldForSearch(typed)))
 
 /** Reads tokens until the matches fill the page, or none are left. */
 export function useTokenSearch(name: string, policy: string, mayLookUp: boolean) {

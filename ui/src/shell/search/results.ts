@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { write } from '../../api/client'
-import { foldCase } from '../../api/names'
+import { foldForSearch } from '../../api/names'
 import { type Mounts, mounts } from '../../api/queries'
 import { type Item, itemLink } from '../../pages/usable/usable'
 import { useNavEntries } from '../nav'
@@ -29,9 +29,9 @@ const page = ({ label, to, tab, keywords }: { label: string; to: string; tab?: s
 type Matcher = (result: Result, word: string) => boolean
 
 const byName: Matcher = ({ text, kind }, word) =>
-  (kind === 'page' ? startsWord(foldCase(text), word) : foldCase(text).includes(word)) || kind.split(' ').includes(word)
+  (kind === 'page' ? startsWord(foldForSearch(text), word) : foldForSearch(text).includes(word)) || kind.split(' ').includes(word)
 const byKeyword: Matcher = (result, word) => byName(result, word) || startsWord(result.keywords ?? '', word)
-const withTypo: Matcher = (result, word) => byKeyword(result, word) || matchesWithTypo(`${foldCase(result.text)} ${result.keywords ?? ''}`, word)
+const withTypo: Matcher = (result, word) => byKeyword(result, word) || matchesWithTypo(`${foldForSearch(result.text)} ${result.keywords ?? ''}`, word)
 
 function mountResults(all: Mounts | undefined): Result[] {
   const engines = Object.entries(all?.secret ?? {}).filter(([, m]) => m.type !== 'system' && m.type !== 'identity')
@@ -65,7 +65,7 @@ export function useResults(query: string) {
     gcTime: 0,
     refetchOnWindowFocus: false,
   })
-  const words = foldCase(query).split(/\s+(?:(?:an?|the)\s+)?/) // "revoke a token" needs no "a"
+  const words = foldForSearch(query).split(/\s+(?:(?:an?|the)\s+)?/) // "revoke a token" needs no "a"
   const candidates = query ? [...entries.map(page), ...mountResults(mounted.data), ...tasks.allowed.map(page)] : entries.map(page)
   const matching = (matcher: Matcher) => candidates.filter((result) => words.every((word) => matcher(result, word)))
   const loading = query !== '' && (tasks.isLoading || mounted.isLoading)

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'react'
-import { foldCase } from '../../../api/names'
+import { foldForSearch } from '../../../api/names'
 import { useSession } from '../../../api/queries'
 import { Button, Check, counted, Loading, Name, Note, Problem, SearchField, Segments } from '../../../kit'
 import { holds, type Kv } from '../kv'
@@ -27,7 +27,7 @@ export default function Compare({ kv, folder, names }: { kv: Kv; folder: string;
 
   const all = useMemo(() => candidates(names, layout), [names, layout])
   const hasBothLayouts = names.length - all.length >= 2
-  const matches = all.filter((name) => holds(name, foldCase(filter.trim())))
+  const matches = all.filter((name) => holds(name, foldForSearch(filter.trim())))
   const choices = [...new Set([...matches.slice(0, maxChoices), ...columns])]
 
   function chooseLayout(next: Layout) {

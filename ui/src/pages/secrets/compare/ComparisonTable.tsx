@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'react'
-import { foldCase } from '../../../api/names'
+import { foldForSearch } from '../../../api/names'
 import { Button, Check, type Column, counted, Empty, Name, SearchField, Table } from '../../../kit'
 import { visible } from '../../../kit/visible'
 import { holds } from '../kv'
@@ -41,7 +41,7 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
   const closeDialog = () => setOffer((current) => (current === offer ? undefined : current))
 
   const rows = useMemo(() => comparison.secrets.flatMap(rowsOf), [comparison.secrets])
-  const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, foldCase(filter.trim())))
+  const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, foldForSearch(filter.trim())))
   const shown = hideSame ? matches.filter((row) => !isSame(row)) : matches
 
   const columns: Column<Row>[] = scope.columns.map((head, index) => ({
