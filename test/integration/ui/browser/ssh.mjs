@@ -109,7 +109,7 @@ export const importedCa = () => withMount('ssh-import', 'ssh', async () => {
   const sent = watchWrites(page)
   await click(page, 'button', 'Delete CA')
   const dialog = page.getByRole('alertdialog')
-  await dialog.getByText('a snapshot is the only way to get it back').waitFor()
+  await dialog.getByText('Only a snapshot or an export of the whole cluster can bring it back').waitFor()
   await expect(dialog.getByRole('button', { name: 'Delete' }), 'the button before the name is typed').toBeDisabled()
   equal(sent, [], 'requests before the name is typed')
   await confirm(page, 'Delete', 'ssh-import')
