@@ -1,7 +1,7 @@
 // What the pages must not change: numbers, odd names, other people's secrets.
 import { readFileSync } from 'node:fs'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, tokenWith, until } from './lib.mjs'
 import { save } from './secrets.mjs'
 
 /** Asks the API for the text of an answer, which JSON.parse would round. */
@@ -228,6 +228,21 @@ export async function folder() {
   await page.getByRole('heading', { name: 'new/', level: 1 }).waitFor()
   equal((await api('GET', 'secret/data/new/deep/b?version=1')).data.data, { word: 'one' }, 'an old version')
   check(await api('GET', 'secret/metadata/old?list=true').then(() => false, (e) => e.message.includes('404')), 'the old folder is still there')
+
+  // Without access to the mount's configuration, only the copy shows that it would be permanent.
+  await api('POST', 'secret/metadata/new/deep/b', { delete_version_after: '1h' })
+  await api('POST', 'secret/data/new/deep/b', { data: { word: 'expiring' } })
+  await api('POST', 'secret/metadata/new/deep/b', { delete_version_after: '0s' })
+  const all = ['create', 'read', 'update', 'delete', 'list']
+  const mover = await enter(await tokenWith({ 'secret/data/*': all, 'secret/metadata/*': all }, 'mover'), '/secrets/secret%2F/list/new/')
+  await mover.getByRole('button', { name: 'More about this folder' }).click()
+  await mover.getByRole('menuitem', { name: 'Copy or move…' }).click()
+  await mover.getByRole('button', { name: 'Move or rename' }).click()
+  await mover.getByLabel('New folder').fill('newer')
+  await mover.getByRole('button', { name: 'Move', exact: true }).click()
+  await confirm(mover, 'Move')
+  await mover.getByText('expires, but its copy does not').waitFor()
+  equal((await api('GET', 'secret/metadata/new?list=true')).data.keys, ['a', 'deep/'], 'the folder after a refused move')
 }
 
 /** The start page says what is left to do, and who has read a secret is one click away. */
