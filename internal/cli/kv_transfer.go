@@ -116,7 +116,7 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 	}
 
 	if t.copied.exists() { // a dry run may have no copy
-		if err := t.checkExpiry(ctx); err != nil {
+		if err := t.checkExpiry(); err != nil {
 			return "", err
 		}
 	}

@@ -42,7 +42,7 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 	ofSecret := max(plan.own.versionLifetime(), plan.added.versionLifetime())
 	isSameMount := t.source.accessor == t.target.accessor
 	allowsExpiry := config != nil || isSameMount // the source's mount evidently does
-	mayInherit := config == nil && isSameMount && !plan.overwrites
+	inheritsFromMount := config == nil && isSameMount && plan.sourceHasNoLifetime
 	mountDecides := ofMount > 0 && ofMount <= ofSecret
 	t.needsSettings = plan.added.versionLifetime() > 0 && !mountDecides
 	switch {
@@ -54,7 +54,7 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 		return ofMount, nil
 	case ofSecret > 0 && allowsExpiry:
 		return ofSecret, nil
-	case mayInherit: // only the write can tell, and checkExpiry deletes a permanent copy again
+	case inheritsFromMount: // unless its own setting was removed since the write, which checkExpiry notices
 		return t.original.lifetime, nil
 	case len(plan.denied) > 0:
 		return 0, t.permanentCopyError("might not. Give the token the read capability on " + strings.Join(plan.denied, ", "))
@@ -68,15 +68,13 @@ func (t *kvTransfer) permanentCopyError(ending string) error {
 }
 
 // checkExpiry compares when the source and its copy are deleted. A move keeps the source if the copy expires sooner, or never.
-func (t *kvTransfer) checkExpiry(ctx context.Context) error {
+func (t *kvTransfer) checkExpiry() error {
 	var difference string
 	switch {
 	case t.copied.expiresBefore(t.original):
 		difference = fmt.Sprintf("%s expires at %s, because of delete_version_after", t.target, expiryTime(t.copied))
 	case !t.original.isExpiring():
 		return nil
-	case !t.copied.isExpiring() && t.move && t.written:
-		return t.deletePermanentCopy(ctx)
 	case !t.copied.isExpiring():
 		difference = fmt.Sprintf("%s never expires, although delete_version_after deletes its source at %s",
 			t.target, expiryTime(t.original))
@@ -86,18 +84,10 @@ func (t *kvTransfer) checkExpiry(ctx context.Context) error {
 	}
 
 	if t.move {
-		return answerf("%s was kept: %s. If you accept that, delete the source yourself", t.source, difference)
+		return answerf("%s was kept: %s. Delete the source if you accept that, and otherwise the copy", t.source, difference)
 	}
 	t.warnf("%s.", difference)
 	return nil
-}
-
-// deletePermanentCopy does at once what delete_version_after would do to the source. It always returns an error.
-func (t *kvTransfer) deletePermanentCopy(ctx context.Context) error {
-	if err := t.client.put(ctx, t.target.apiPath("delete"), map[string]any{"versions": []int64{t.copied.version}}); err != nil {
-		return fmt.Errorf("%s was kept, because its copy never expires. Delete %s yourself, as the move could not: %w", t.source, t.target, err)
-	}
-	return t.permanentCopyError(`did not, and was deleted again. First run "vault kv metadata put" with -delete-version-after on it`)
 }
 
 // reportNewPeriod leaves it to the summary that the period starts again. Only a longer period gets a warning.

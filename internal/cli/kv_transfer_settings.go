@@ -43,7 +43,8 @@ type settingsPlan struct {
 	own, added, lost kvSettings // the target's, and those that it does and does not get
 	reason           string     // why some are lost
 	denied           []string   // the paths that the token may not read
-	overwrites       bool       // the target has data
+
+	sourceHasNoLifetime bool // its metadata is readable, and has no delete_version_after
 }
 
 // read returns nil if the token may not read the settings, which most moves do not require.
@@ -65,7 +66,6 @@ func (t *kvTransfer) planMove(ctx context.Context, target kvSecret, writeMustExp
 	}
 
 	if writeMustExpire {
-		plan.overwrites = target.exists()
 		if err := t.checkPlannedExpiry(ctx, plan); err != nil {
 			return err
 		}
@@ -86,6 +86,7 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 	if err != nil {
 		return nil, err
 	}
+	plan.sourceHasNoLifetime = wanted != nil && wanted.versionLifetime() == 0
 	if !t.target.v2 {
 		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
 	}

@@ -193,12 +193,10 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.kv("mv v2/new/a v2/x", 2, "cannot set delete_version_after", "permission denied")
 	t.expect(treeMissing, "v2/x")
 	t.login("v2/data/* create read", "v2/delete/* update")
-	t.kv("mv v2/new/a v2/tried", 2, "was kept", "v2/tried did not, and was deleted again")
-	t.expect(treeMissing, "v2/tried")
 	for _, flag := range []string{"-dry-run ", ""} {
-		t.kv("mv -force "+flag+"v2/new/a v2/other", 2, "was kept", "v2/other might not", "v2/metadata/new/a, v2/metadata/other, v2/config")
+		t.kv("mv "+flag+"v2/new/a v2/x", 2, "was kept", "v2/x might not", "v2/metadata/new/a, v2/metadata/x, v2/config")
 	}
-	t.expect(treeOther, "v2/other")
+	t.expect(treeMissing, "v2/x")
 	t.expect(treeData, "v2/new/a")
 
 	rules := []string{"v2/delete/* update", "+/metadata/* create read update", "sys/capabilities-self update"}
@@ -212,12 +210,18 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.expectField("forever/metadata/x", "", "null")
 	t.kv("mv v2/new/a v2/x", 0)
 
-	t.login("brief/data/* create read", "brief/delete/* update")
+	t.login("brief/data/* create read", "brief/delete/* update", "brief/metadata/* read")
 	t.kv("mv brief/b brief/c", 0, "starts again")
 
 	t.write("brief/metadata/c", `{"delete_version_after":"9999h","max_versions":3}`)
 	t.login("brief/data/* create read", "brief/delete/* update", "brief/metadata/* read", "brief/config read")
 	t.kv("mv brief/c brief/d", 0, "not copied")
+
+	// Without the mount's configuration, only the copy shows that the source's own setting was removed.
+	t.write("v2/metadata/x", `{"delete_version_after":"0s"}`)
+	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/* read")
+	t.kv("mv v2/x v2/y", 2, "was kept", "v2/y never expires", "otherwise the copy")
+	t.expect(treeData, "v2/x")
 }
 
 func (t *treeTest) explainsExpiry() {

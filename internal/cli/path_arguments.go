@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
-// prefixRevocationPath matches the writes that revoke what their path names.
-var prefixRevocationPath = lazyregexp.New(`(^|/)sys/(leases/)?revoke-(prefix|force)/`)
+// removalPath matches the writes that may delete or revoke what their path names. It needs no lookup, which could fail.
+var removalPath = lazyregexp.New(`/(delete|destroy|revoke-prefix|revoke-force)/`)
 
 // resolvePathArguments decides, before a command runs, whether a space at either end of a path is part of the name.
 // Vault's CLI trims it and scripts rely on that, but "db" and "db " can both exist. Arguments that are not named here are exact.
@@ -26,7 +26,7 @@ func (c *call) resolvePathArguments(ctx context.Context) {
 		c.args[1] = c.trimPath(c.args[1])
 
 	case "read", "write", "patch", "list", "scan":
-		if prefixRevocationPath().MatchString(c.args[0]) {
+		if c.words[1] == "write" && removalPath().MatchString(c.args[0]) {
 			c.warnOfOuterSpace(c.args[0])
 			return
 		}
@@ -153,9 +153,6 @@ func (c *call) existsInKV(ctx context.Context, path string) bool {
 		target.key = strings.TrimPrefix(path, target.mount)
 		candidates = []string{target.path("metadata"), target.path("data")}
 		if c.words[1] != "kv" { // the path may already have a section
-			if section, _, _ := strings.Cut(target.key, "/"); section == "delete" || section == "destroy" {
-				return true // a deletion never falls back to another name
-			}
 			candidates = append(candidates, path)
 		}
 	}
