@@ -138,8 +138,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 	}
 
 	isEqual := existing.hasDataOf(t.original)
-	overwrites := existing.exists() && !isEqual
-	if overwrites && !t.force {
+	if existing.exists() && !isEqual && !t.force {
 		return copyConflict, nil
 	}
 
@@ -148,6 +147,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 	mustExpire := isUnplanned && t.original.isExpiring()
 	lacksExpiry := mustExpire && !existing.isExpiring()
 	needsWrite := !isEqual || lacksExpiry
+	overwrites := existing.exists() && needsWrite
 
 	if isUnplanned {
 		if err := t.planMove(ctx, existing, mustExpire && needsWrite); err != nil {
@@ -159,6 +159,9 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 	case !needsWrite:
 		t.copied = existing
 		return copyUnchanged, nil
+	case overwrites && !t.force: // a new version can push out the oldest
+		return "", answerf("%s was kept: it expires, but %s has the same data for good. To write an expiring version there, add -force",
+			t.source, t.target)
 	case t.dryRun:
 		t.result.Overwritten = overwrites
 		return copyCopied, nil

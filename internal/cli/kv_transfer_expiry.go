@@ -42,7 +42,7 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 	ofSecret := max(plan.own.versionLifetime(), plan.added.versionLifetime())
 	isSameMount := t.source.accessor == t.target.accessor
 	allowsExpiry := config != nil || isSameMount // the source's mount evidently does
-	inheritsFromMount := config == nil && isSameMount && plan.sourceHasNoLifetime
+	inheritsFromMount := config == nil && isSameMount && plan.mayInherit
 	mountDecides := ofMount > 0 && ofMount <= ofSecret
 	t.needsSettings = plan.added.versionLifetime() > 0 && !mountDecides
 	switch {
@@ -84,7 +84,7 @@ func (t *kvTransfer) checkExpiry() error {
 	}
 
 	if t.move {
-		return answerf("%s was kept: %s. Delete the source if you accept that, and otherwise the copy", t.source, difference)
+		return answerf("%s was kept: %s. Both are readable: delete the one that you do not want", t.source, difference)
 	}
 	t.warnf("%s.", difference)
 	return nil

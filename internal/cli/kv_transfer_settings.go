@@ -44,7 +44,8 @@ type settingsPlan struct {
 	reason           string     // why some are lost
 	denied           []string   // the paths that the token may not read
 
-	sourceHasNoLifetime bool // its metadata is readable, and has no delete_version_after
+	// mayInherit is true if the source has no delete_version_after of its own, and no permanent copy already contradicts the guess.
+	mayInherit bool
 }
 
 // read returns nil if the token may not read the settings, which most moves do not require.
@@ -86,7 +87,7 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 	if err != nil {
 		return nil, err
 	}
-	plan.sourceHasNoLifetime = wanted != nil && wanted.versionLifetime() == 0
+	plan.mayInherit = wanted != nil && wanted.versionLifetime() == 0 && !target.hasDataOf(t.original)
 	if !t.target.v2 {
 		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
 	}

@@ -220,7 +220,9 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	// Without the mount's configuration, only the copy shows that the source's own setting was removed.
 	t.write("v2/metadata/x", `{"delete_version_after":"0s"}`)
 	t.login("v2/data/* create read", "v2/delete/* update", "v2/metadata/* read")
-	t.kv("mv v2/x v2/y", 2, "was kept", "v2/y never expires", "otherwise the copy")
+	t.kv("mv v2/x v2/y", 2, "was kept", "v2/y never expires", "Both are readable")
+	t.kv("mv -force v2/x v2/y", 2, "was kept", "v2/config")
+	t.expectField("v2/metadata/y", "current_version", "1")
 	t.expect(treeData, "v2/x")
 }
 
@@ -244,7 +246,9 @@ func (t *treeTest) explainsExpiry() {
 	t.kv("cp v2/new/a v2/copy", 0)
 	t.kv("mv v2/new/a v2/copy", 2, "kv metadata put")
 	t.kv("metadata put -delete-version-after=1h v2/copy", 0)
-	t.kv("mv v2/new/a v2/copy", 0, "1 moved")
+	t.kv("mv v2/new/a v2/copy", 2, "add -force")
+	t.expectField("v2/metadata/copy", "current_version", "1")
+	t.kv("mv -force v2/new/a v2/copy", 0, "1 moved", "overwritten")
 	t.expectField("v2/metadata/copy", "current_version", "2")
 }
 
