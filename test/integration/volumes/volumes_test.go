@@ -50,11 +50,7 @@ func (s *site) cure(kind health.Kind, nodes ...*cluster.Node) {
 			continue
 		}
 
-		// A flush that is in progress retries for seconds. The server does not wait for it, and exits with an error.
-		if err := n.Terminate(); err != nil && !strings.Contains(err.Error(), "no acknowledged write is lost") {
-			s.must(err)
-		}
-
+		s.must(n.Terminate())
 		s.volumes[n].Remount()
 		s.must(n.Restart(s.t.Context()))
 	}
