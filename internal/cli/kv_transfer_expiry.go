@@ -92,7 +92,7 @@ func (t *kvTransfer) checkExpiry() error {
 
 // reportNewPeriod leaves it to the summary that the period starts again. Only a longer period gets a warning.
 func (t *kvTransfer) reportNewPeriod(copied kvSecret) {
-	t.result.restartsPeriod = true
+	t.result.restartsPeriod = t.move || t.written
 	if copied.lifetime > t.original.lifetime {
 		t.warnf("%s expires at %s: its delete_version_after is %s, but the source's version was written with %s.",
 			t.target, expiryTime(copied), copied.lifetime, t.original.lifetime)

@@ -179,6 +179,11 @@ func (t *treeTest) neverMakesASecretPermanent() {
 	t.kv("mv brief/a brief/b", 0, "starts again")
 	t.expectField("brief/metadata/b", "delete_version_after", `"0s"`)
 
+	t.kv("cp brief/b brief/twin", 0, "starts again")
+	if out := t.kv("cp brief/b brief/twin", 0, "1 unchanged"); strings.Contains(out, "starts again") {
+		t.Error(out)
+	}
+
 	for _, args := range []string{
 		"v2/new/a v1/x", "-dry-run v2/new/a v1/x", "v2/new/a forever/x", "-force v2/new/a v2/other", "v2/new/a v2/equal", "brief/b v2/x",
 	} {
