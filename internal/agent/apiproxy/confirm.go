@@ -126,7 +126,7 @@ func hasShorterTTL(a, b *api.SecretAuth) bool {
 }
 
 // isRefused reports whether the server refuses token from r's client: it has expired or was revoked, its entity is disabled, or it is
-// bound to other addresses. An outage or a rate limit is no refusal.
+// bound to other addresses. It returns false during an outage or under a rate limit.
 func (c *cache) isRefused(r *http.Request, e *entry, token string) bool {
 	info := c.agentToken()
 	if info.Token == token && info.MayHaveUseLimit {

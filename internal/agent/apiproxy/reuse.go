@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// reuse says when a cached response may be served again. Whatever it says, the cache renews the response's token or lease.
+// reuse is the condition for serving a cached response again. The cache renews the token or lease in every case.
 type reuse int
 
 const (

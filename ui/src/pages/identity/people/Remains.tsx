@@ -1,4 +1,4 @@
-/** What survives the revocation of a person's tokens. The server records no owner for batch logins' leases or for wrapping tokens. */
+/** Lists what stays valid after a person's tokens are revoked. The server does not record who owns a batch login's lease or a wrapping token. */
 export function Remains({ batchTokens }: { batchTokens: 'refused' | 'valid' }) {
   return (
     <>
