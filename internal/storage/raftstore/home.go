@@ -300,10 +300,16 @@ func (h *home) flush(s *state) error {
 		select {
 		case <-done:
 			return nil
-		case <-time.After(troublePause):
+		case <-time.After(100 * time.Millisecond):
+		}
+		if !h.closing.Load() {
+			continue
 		}
 
-		if err := s.trouble.persistentFailure(); err != nil && h.closing.Load() {
+		if h.isReadOnly() { // only a new mount ends that, so more retries would just delay the exit
+			return syscall.EROFS
+		}
+		if err := s.trouble.persistentFailure(); err != nil {
 			return err
 		}
 	}
