@@ -98,7 +98,7 @@ func (w lockoutWorld) testOwnLogin(t *testing.T) {
 	w.awaitEventIn(t, "lockout", "own", "Retained", "sys/policies/acl/lockout stays on the server, because the login of VaultAuth lockout/auth needs it")
 
 	w.wantKept(t, "auth", "sys/auth/kubernetes", "type: kubernetes")
-	reviewerToken := strings.TrimSpace(w.kubectl(t, "", "create", "token", w.server.reviewer()))
+	reviewerToken := strings.TrimSpace(w.kubectl(t, "", "create", "token", w.server.reviewer))
 	w.wantKept(t, "auth", "auth/kubernetes/config", fmt.Sprintf("kubernetes_host: %q, kubernetes_ca_cert: %q, token_reviewer_jwt: %q", w.cp.URL, w.cp.CA, reviewerToken))
 	w.wantKept(t, "auth", "sys/policies/acl/LockOut", "policy: '"+fullAccess+"'")
 	w.wantDeleted(t, "auth", "sys/auth/kubernetes-2", "type: kubernetes")

@@ -1,6 +1,7 @@
 package operator_test
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,8 +33,9 @@ path "old/push/*" { capabilities = ["create", "read", "update", "delete"] }
 // realServer is a real server, which logs in service accounts by asking a control plane.
 type realServer struct {
 	*cluster.Cluster
-	root    *vault.Client // with the root token
-	address string        // HOST:PORT
+	root     *vault.Client // with the root token
+	address  string        // HOST:PORT
+	reviewer string        // the service account with which it reviews tokens
 }
 
 func newRealServer(t *testing.T, p *plane) *realServer {
@@ -49,20 +51,20 @@ func newRealServer(t *testing.T, p *plane) *realServer {
 	return r
 }
 
-// reviewer names the server's service account. Several servers may share a control plane.
-func (r *realServer) reviewer() string { return "reviewer-" + strings.ReplaceAll(r.address, ":", "-") }
-
 // configure adds a KV engine, the policy app, and logins for the service accounts of a control plane.
 func (r *realServer) configure(t *testing.T, p *plane) {
 	t.Helper()
-	reviewer := r.reviewer()
-	p.kubectl(t, "", "create", "serviceaccount", reviewer)
-	p.kubectl(t, "", "create", "clusterrolebinding", reviewer, "--clusterrole=system:auth-delegator", "--serviceaccount=default:"+reviewer)
+
+	// Servers share a control plane, and a later one may get an earlier one's port, so the address would not be unique.
+	r.reviewer = "reviewer-" + strings.ToLower(rand.Text())
+	p.kubectl(t, "", "create", "serviceaccount", r.reviewer)
+	p.kubectl(t, "", "create", "clusterrolebinding", r.reviewer, "--clusterrole=system:auth-delegator", "--serviceaccount=default:"+r.reviewer)
+
 	r.write(t, "sys/mounts/secret", map[string]any{"type": "kv", "options": map[string]any{"version": "2"}})
 	r.write(t, "sys/auth/kubernetes", map[string]any{"type": "kubernetes"})
 	r.write(t, "auth/kubernetes/config", map[string]any{
 		"kubernetes_host": p.cp.URL, "kubernetes_ca_cert": string(p.cp.CA),
-		"token_reviewer_jwt": strings.TrimSpace(p.kubectl(t, "", "create", "token", reviewer)),
+		"token_reviewer_jwt": strings.TrimSpace(p.kubectl(t, "", "create", "token", r.reviewer)),
 	})
 	r.write(t, "sys/policies/acl/app", map[string]any{"policy": realPolicy})
 }
