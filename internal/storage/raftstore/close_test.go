@@ -30,12 +30,7 @@ func TestCloseDoesNotRetryAFlushOnAReadOnlyVolume(t *testing.T) {
 			return nil
 		}
 
-		s := openOn(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(abortAtFirstTable)), 5)
-		if err := s.Bootstrap(""); err != nil {
-			t.Fatal(err)
-		}
-		awaitTerm(t, s)
-		must(t, s, "a", "b")
+		s := openWithData(t, abortAtFirstTable)
 		for !isReadOnly.Load() {
 			time.Sleep(10 * time.Millisecond) // until the periodic flush
 		}
@@ -48,4 +43,46 @@ func TestCloseDoesNotRetryAFlushOnAReadOnlyVolume(t *testing.T) {
 			t.Errorf("Close took %v", took)
 		}
 	})
+}
+
+func TestCloseFlushesOnADiskThatHasJustRecovered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isFull atomic.Bool
+		slowOrFull := func(op errorfs.Op) error {
+			if op.Kind != errorfs.OpCreate || !strings.HasSuffix(op.Path, ".sst") {
+				return nil
+			}
+			if isFull.Load() {
+				return syscall.ENOSPC
+			}
+
+			time.Sleep(troublePause / 4)
+			return nil
+		}
+
+		s := openWithData(t, slowOrFull)
+		isFull.Store(true)
+		time.Sleep(flushEvery + 2*troubleGap + troublePause/2)
+
+		isFull.Store(false)
+		if err := s.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		must(t, s, "c", "d")
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// openWithData returns a store that has a write to flush.
+func openWithData(t *testing.T, fault errorfs.InjectorFunc) *Store {
+	s := openOn(t, errorfs.Wrap(vfs.NewMem(), fault), 5)
+	if err := s.Bootstrap(""); err != nil {
+		t.Fatal(err)
+	}
+
+	awaitTerm(t, s)
+	must(t, s, "a", "b")
+	return s
 }

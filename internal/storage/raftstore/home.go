@@ -283,7 +283,7 @@ func (h *home) rewriteManifest() error {
 	return h.writeManifest(h.manifest)
 }
 
-// flush makes s durable. Pebble retries forever, so flush gives up if the disk keeps failing while the home closes.
+// flush makes s durable. Pebble retries forever, so while the home closes, flush gives up on a read-only or failing disk.
 func (h *home) flush(s *state) error {
 	// Even with nothing to flush, Pebble appends to its index, and panics if that fails.
 	if h.isReadOnly() {
@@ -296,6 +296,7 @@ func (h *home) flush(s *state) error {
 		return err
 	}
 
+	began := time.Now()
 	for {
 		select {
 		case <-done:
@@ -306,10 +307,12 @@ func (h *home) flush(s *state) error {
 			continue
 		}
 
-		if h.isReadOnly() { // only a new mount ends that, so more retries would just delay the exit
+		if h.isReadOnly() { // only a remount fixes it, so more retries would just delay the exit
 			return syscall.EROFS
 		}
-		if err := s.trouble.persistentFailure(); err != nil {
+
+		hasHadTime := time.Since(began) >= troublePause // the disk may have recovered just now
+		if err := s.trouble.persistentFailure(); err != nil && hasHadTime {
 			return err
 		}
 	}
