@@ -39,7 +39,8 @@ func kvMoveCommand() *command {
 Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A new target also gets the
 source's settings, such as max_versions, if the token may read them. The period of delete_version_after starts
 again. A source is kept if it changed meanwhile, or if the copy would expire sooner. A secret that expires is not
-moved unless its copy expires too, so an equal but permanent target needs -force. You can repeat an interrupted run.
+moved unless its copy expires too. If the target has the same data but never expires, set its delete_version_after
+and add -force. You can repeat an interrupted run.
 
     $ {cmd} -recursive secret/old/ secret/new/
 

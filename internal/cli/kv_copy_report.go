@@ -29,7 +29,7 @@ type copyResult struct {
 	Error       string      `json:"error,omitempty"`
 	Warnings    []string    `json:"warnings,omitempty"`
 
-	restartsPeriod bool // both the source and its copy expire
+	restartsPeriod bool // an expiring secret was moved, or its expiring copy was written
 }
 
 func (k *kvCopy) pendingResult(name string) copyResult {
