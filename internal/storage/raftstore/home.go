@@ -296,24 +296,21 @@ func (h *home) flush(s *state) error {
 		return err
 	}
 
-	began := time.Now()
+	// A full disk may recover, so it gets time for a retry. A read-only one needs a remount, so waiting only delays the exit.
+	failureCheck := time.Tick(troublePause)
+	readOnlyCheck := time.Tick(100 * time.Millisecond)
 	for {
 		select {
 		case <-done:
 			return nil
-		case <-time.After(100 * time.Millisecond):
-		}
-		if !h.closing.Load() {
-			continue
-		}
-
-		if h.isReadOnly() { // only a remount fixes it, so more retries would just delay the exit
-			return syscall.EROFS
-		}
-
-		hasHadTime := time.Since(began) >= troublePause // the disk may have recovered just now
-		if err := s.trouble.persistentFailure(); err != nil && hasHadTime {
-			return err
+		case <-failureCheck:
+			if err := s.trouble.persistentFailure(); err != nil && h.closing.Load() {
+				return err
+			}
+		case <-readOnlyCheck:
+			if h.closing.Load() && h.isReadOnly() {
+				return syscall.EROFS
+			}
 		}
 	}
 }
