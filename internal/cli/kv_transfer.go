@@ -160,7 +160,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 		t.copied = existing
 		return copyUnchanged, nil
 	case overwrites && !t.force: // a new version can push out the oldest
-		return "", answerf("%s was kept: it expires, but %s has the same data for good. To write an expiring version there, add -force",
+		return "", answerf("%s was kept: it expires, but %s has the same data and never expires. To write an expiring version there, add -force",
 			t.source, t.target)
 	case t.dryRun:
 		t.result.Overwritten = overwrites
