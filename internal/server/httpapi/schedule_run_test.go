@@ -23,21 +23,34 @@ func (s scheduled) status() scheduleStatus {
 	return s.await("status", func(scheduleStatus) bool { return true })
 }
 
+// Each location gets its own cluster. Moving the schedule would add a change at any moment, and leave the backup behind.
 func TestRunScheduleFromStandby(t *testing.T) {
 	t.Parallel()
+	t.Run("directory", func(t *testing.T) {
+		runTwiceFromStandby(t, fmt.Sprintf(`{"storage_type":"local","path_prefix":%q,"interval":"24h"}`, t.TempDir()))
+	})
+
+	t.Run("bucket", func(t *testing.T) {
+		bucket := s3test.New(t)
+		s := runTwiceFromStandby(t, bucketSchedule(bucket.Access))
+
+		refused := bucket.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
+		s.want(502, "the snapshot failed", "POST", autoPath+"run/r2", s.root, "")
+		refused.Release()
+		s.runNow()
+	})
+}
+
+// runTwiceFromStandby starts a cluster with the schedule, and returns a standby.
+func runTwiceFromStandby(t *testing.T, config string) scheduled {
 	peers, keys, root := three(t)
-	s, bucket := scheduled{peers[1], keys, root}, s3test.New(t)
+	s := scheduled{peers[1], keys, root}
 	s.want(404, "no snapshot schedule", "POST", autoPath+"run/r2", root, "")
-	for _, config := range []string{fmt.Sprintf(`{"storage_type":"local","path_prefix":%q,"interval":"24h"}`, t.TempDir()), bucketSchedule(bucket.Access)} {
-		s.want(204, "", "DELETE", autoPath+"config/r2", root, "")
-		s.configure(config)
-		first, second := s.runNow(), s.runNow()
-		if st := s.status(); first == second || st.LastURL != second || st.Behind != 0 {
-			t.Fatalf("%s, %s, %+v", first, second, st)
-		}
+	s.configure(config)
+
+	first, second := s.runNow(), s.runNow()
+	if st := s.status(); first == second || st.LastURL != second || st.Behind != 0 {
+		t.Fatalf("%s, %s, %+v", first, second, st)
 	}
-	refused := bucket.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
-	s.want(502, "the snapshot failed", "POST", autoPath+"run/r2", root, "")
-	refused.Release()
-	s.runNow()
+	return s
 }
