@@ -23,7 +23,7 @@ func (s scheduled) status() scheduleStatus {
 	return s.await("status", func(scheduleStatus) bool { return true })
 }
 
-// Each location gets its own cluster. Moving the schedule would add a change at any moment, and leave the backup behind.
+// Each location gets its own cluster. After a move, MarkMoves records a change in the background, so Behind may not be 0.
 func TestRunScheduleFromStandby(t *testing.T) {
 	t.Parallel()
 	t.Run("directory", func(t *testing.T) {
