@@ -38,6 +38,9 @@ func TestRunScheduleFromStandby(t *testing.T) {
 		s.want(502, "the snapshot failed", "POST", autoPath+"run/r2", s.root, "")
 		refused.Release()
 		s.runNow()
+
+		s.want(204, "", "DELETE", autoPath+"config/r2", s.root, "")
+		s.want(404, "no snapshot schedule", "POST", autoPath+"run/r2", s.root, "")
 	})
 }
 
@@ -46,6 +49,7 @@ func runTwiceFromStandby(t *testing.T, config string) scheduled {
 	peers, keys, root := three(t)
 	s := scheduled{peers[1], keys, root}
 	s.want(404, "no snapshot schedule", "POST", autoPath+"run/r2", root, "")
+	s.want(204, "", "DELETE", autoPath+"config/r2", root, "")
 	s.configure(config)
 
 	first, second := s.runNow(), s.runNow()
