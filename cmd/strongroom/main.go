@@ -52,7 +52,7 @@ func main() {
 	process := cli.ProcessIO()
 	process.UnwrapOldSeal, process.UnwrapUnsealKey = sealconfig.UnwrapOldSeal, sealconfig.UnwrapUnsealKey
 	process.DryRunTakeover = diagnose.DryRunTakeover
-	os.Exit(cli.Run(ctx, os.Args, process, build, programs))
+	os.Exit(cli.Run(ctx, os.Args, process, cli.Commands(build), programs))
 }
 
 // surviveClosedLog keeps a daemon running when the reader of its output exits. Its writes then fail, so an audit device on stdout fails closed.

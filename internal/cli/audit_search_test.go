@@ -68,7 +68,7 @@ func TestAuditSearch(t *testing.T) {
 	var out strings.Builder
 	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return term.env[name], term.env[name] != "" }}
 	args := []string{"vault", "audit", "search", "-address=" + server.URL, "-cursor=slow"}
-	if code := Run(ctx, args, sys, Build{}, term.programs); code == 0 || !strings.Contains(out.String(), "-cursor=interrupt") {
+	if code := Run(ctx, args, sys, Commands(Build{}), term.programs); code == 0 || !strings.Contains(out.String(), "-cursor=interrupt") {
 		t.Errorf("interrupted: exit code %d, output %q", code, &out)
 	}
 }

@@ -62,6 +62,7 @@ type IO struct {
 	inTerminal *os.File                       // stdin, if it is a terminal
 	setEnv     func(name, value string) error // sets a variable for child processes; may be nil
 
+	root   *command      // the command table; set by Run
 	advice contextAdvice // set by selectContext
 
 	resetInterrupt func() // lets SIGINT kill the process; may be nil
@@ -159,7 +160,7 @@ func (b Build) String() string {
 // its base name is what help texts call the program. ctx ends requests and questions under way; it should end
 // on an interrupt, so that a prompt without echo leaves the terminal as it found it. programs are the commands
 // `server`, `tls` and `kubectl`, by name.
-func Run(ctx context.Context, args []string, sys IO, build Build, programs map[string]Program) int {
+func Run(ctx context.Context, args []string, sys IO, root *command, programs map[string]Program) int {
 	program, rest := "vault", []string(nil)
 	if len(args) > 0 {
 		program, rest = filepath.Base(args[0]), args[1:]
@@ -170,7 +171,7 @@ func Run(ctx context.Context, args []string, sys IO, build Build, programs map[s
 			rest = []string{"version"}
 		}
 	}
-	root := commands(program, build)
+	sys.root = root
 	if line, completing := sys.LookupEnv("COMP_LINE"); completing {
 		return complete(ctx, sys, root, line, rest)
 	}

@@ -210,7 +210,7 @@ func mountNames(ctx context.Context, client *api.Client, kind, prefix string) []
 	return prefixed(prefix, sortedKeys(mounts))
 }
 
-func completionCommand(program string) *command {
+func completionCommand() *command {
 	return &command{
 		name: "completion", synopsis: "Print a shell's tab completion script",
 		usage: "bash|zsh|fish", min: 1, max: 1, output: local,
@@ -222,6 +222,8 @@ Prints a script that completes commands, flags and paths. Load it in your shell'
     {cmd} fish | source     # ~/.config/fish/config.fish`,
 		setup: func(*flag.FlagSet) action {
 			return func(_ context.Context, c *call) error {
+				program := c.words[0]
+
 				// The shell finds the binary in PATH, so a saved script still works after the binary has moved.
 				script, ok := completionScripts(program, program)[c.args[0]]
 				if !ok {

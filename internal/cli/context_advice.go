@@ -8,6 +8,7 @@ import (
 
 // contextAdvice adds -context to the commands that a message suggests. Without it, they would go to the current context's server.
 type contextAdvice struct {
+	root    *command
 	program string
 	context string // "" unless the user selected one for this command
 }
@@ -17,7 +18,7 @@ func newContextAdvice(c *call) contextAdvice {
 	if c.env(envContext) != "" { // it may be set for only this command
 		name = cmp.Or(name, c.options.selection.name)
 	}
-	return contextAdvice{c.words[0], name}
+	return contextAdvice{c.root, c.words[0], name}
 }
 
 // rewrite is for messages, never for secrets or other data.
@@ -28,11 +29,10 @@ func (a contextAdvice) rewrite(message string) string {
 
 	// A command follows a quote, an indent, "run", a colon, a pipe or a variable. That excludes "kubectl exec POD -- vault".
 	suggestion := regexp.MustCompile(`((?:["']|  |run |[:|=] )(?:vault|` + regexp.QuoteMeta(a.program) + `))((?: [a-z][a-z-]*)+)`)
-	root := commands(a.program, Build{})
 
 	return suggestion.ReplaceAllStringFunc(message, func(text string) string {
 		parts := suggestion.FindStringSubmatch(text)
-		found, words, _ := root.find(strings.Fields(parts[2]))
+		found, words, _ := a.root.find(strings.Fields(parts[2]))
 		if found.output == local {
 			return text
 		}

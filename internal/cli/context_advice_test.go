@@ -38,7 +38,7 @@ func TestContextAdviceChangesOnlyClientCommands(t *testing.T) {
 		"kubectl -n vault delete pod; kubectl exec vault-0 -- vault status",
 		`"vault context add", "vault agent", "vault kv", error: vault is sealed`,
 	} {
-		if got := (contextAdvice{"sr", "a"}).rewrite(strings.ReplaceAll(want, " -context=a", "")); got != want {
+		if got := (contextAdvice{Commands(Build{}), "sr", "a"}).rewrite(strings.ReplaceAll(want, " -context=a", "")); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -268,7 +268,7 @@ func TestContextFlagReachesChildProcesses(t *testing.T) {
 	sys := ProcessIO()
 	sys.Stdout = io.Discard
 
-	Run(t.Context(), []string{"vault", "print", "token", "-context=none"}, sys, Build{}, nil)
+	Run(t.Context(), []string{"vault", "print", "token", "-context=none"}, sys, Commands(Build{}), nil)
 	if got := os.Getenv(envContext); got != noContext {
 		t.Errorf("a child would use %q", got)
 	}

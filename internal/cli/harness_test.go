@@ -140,7 +140,7 @@ func (term *terminal) run(args ...string) result {
 		}
 	}
 	build := Build{API: "1.21.0", Version: "1.2.3", Revision: "abc123", Date: "2026-01-02T03:04:05Z"}
-	code := Run(context.Background(), append([]string{"/usr/local/bin/vault"}, args...), sys, build, term.programs)
+	code := Run(context.Background(), append([]string{"/usr/local/bin/vault"}, args...), sys, Commands(build), term.programs)
 	return result{code, stdout.String(), stderr.String()}
 }
 

@@ -192,7 +192,7 @@ func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 func differencesText(differences []*secretDifference, format nameFormat) string {
 	signs := map[kvChange]string{kvAdded: "+", kvRemoved: "-", kvChanged: "~"}
 
-	var lines reportLines
+	var lines textLines
 	for _, secret := range differences {
 		source, target := format(secret.Source), format(secret.Target)
 		switch secret.Change {

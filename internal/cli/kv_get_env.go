@@ -74,7 +74,7 @@ func warnOfReferences(c *call, data map[string]any) {
 	var keys []string
 	for _, key := range sortedKeys(data) {
 		value, _ := data[key].(string)
-		if variable, err := parseFileValue(value); err == nil && variable.value != value {
+		if parsed, err := dotenv.ParseValue(value); err == nil && parsed.Plain != value {
 			keys = append(keys, key)
 		}
 	}

@@ -83,13 +83,12 @@ func (s *screen) metadataText(path string, secret *api.Secret) string {
 
 // metadataFlags are the settings of a secret.
 type metadataFlags struct {
-	maxVersions  int
-	casRequired  bool
-	deleteAfter  ttl
-	rotateAfter  ttl
-	expiresAt    string
-	custom       pairs
-	removeCustom list
+	maxVersions int
+	casRequired bool
+	deleteAfter ttl
+	rotateAfter ttl
+	expiresAt   string
+	custom      customMetadata
 }
 
 func (m *metadataFlags) declare(f *flag.FlagSet) {
@@ -98,7 +97,7 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
 	f.Var(&m.rotateAfter, "rotate-after", "Rotation interval, such as 90d. The secret is reported as due for rotation when its current version reaches this age. 0 clears the setting.")
 	f.StringVar(&m.expiresAt, "expires-at", "", "Expiry `date` or RFC 3339 time. From then on, the secret is reported as expired. An expired secret can still be read. An empty value clears the setting.")
-	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
+	f.Var(&m.custom.set, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
 }
 
 // body holds the settings that were given, and nothing else.
@@ -119,14 +118,26 @@ func (m *metadataFlags) body(c *call) map[string]any {
 	if c.given("expires-at") {
 		body["expires_at"] = m.expiresAt
 	}
-	if len(m.custom) == 0 && len(m.removeCustom) == 0 {
+	return m.custom.addTo(body)
+}
+
+// customMetadata holds the flags that change the custom metadata of a secret or namespace.
+type customMetadata struct {
+	set    pairs
+	remove list
+}
+
+// addTo adds any changes to a request's body, and returns it.
+func (m customMetadata) addTo(body map[string]any) map[string]any {
+	if len(m.set) == 0 && len(m.remove) == 0 {
 		return body
 	}
+
 	custom := map[string]any{}
-	for key, value := range m.custom {
+	for key, value := range m.set {
 		custom[key] = value
 	}
-	for _, key := range m.removeCustom {
+	for _, key := range m.remove {
 		custom[key] = nil // null removes, in a merge patch
 	}
 	body["custom_metadata"] = custom
@@ -164,7 +175,7 @@ func metadataSetup(patch bool) func(*flag.FlagSet) action {
 		mountFlag(f, &mount)
 		m.declare(f)
 		if patch {
-			f.Var(&m.removeCustom, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
+			f.Var(&m.custom.remove, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 		}
 		return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 			if err := target.requireV2("Metadata"); err != nil {

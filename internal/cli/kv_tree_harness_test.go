@@ -207,7 +207,7 @@ func (t *treeTest) kv(line string, code int, wants ...string) string {
 	var out strings.Builder
 	env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": proxy.URL, "VAULT_TOKEN": t.token}
 	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}
-	if got := Run(ctx, strings.Split("vault kv "+line, " "), sys, Build{}, nil); got != code {
+	if got := Run(ctx, strings.Split("vault kv "+line, " "), sys, Commands(Build{}), nil); got != code {
 		t.Errorf("kv %s: exit code %d, want %d:\n%s", line, got, code, &out)
 	}
 	for _, want := range wants {

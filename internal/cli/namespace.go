@@ -60,11 +60,11 @@ Sets or removes the given keys in a namespace's custom metadata. Other keys are 
 
     $ {cmd} -custom-metadata=owner=ada -remove-custom-metadata=phone team-a`,
 		setup: func(f *flag.FlagSet) action {
-			var m metadataFlags
-			f.Var(&m.custom, "custom-metadata", "Custom metadata of the namespace, as `key=value`. May be given more than once.")
-			f.Var(&m.removeCustom, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
+			var m customMetadata
+			f.Var(&m.set, "custom-metadata", "Custom metadata of the namespace, as `key=value`. May be given more than once.")
+			f.Var(&m.remove, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				secret, err := client.Logical().JSONMergePatch(ctx, childPath(c), m.body(c))
+				secret, err := client.Logical().JSONMergePatch(ctx, childPath(c), m.addTo(map[string]any{}))
 				if err != nil {
 					return apiError("Error patching namespace", err)
 				}

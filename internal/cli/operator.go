@@ -9,14 +9,15 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func operatorGroup() *command {
+// operatorGroup takes the subcommands that other packages implement.
+func operatorGroup(setup, snapshots, export, importData *command) *command {
 	return &command{
 		name: "operator", synopsis: "Set up and maintain a cluster",
 		help: "Initializes, unseals and seals servers, rotates their keys, and manages the cluster.",
 		sub: []*command{
-			operatorInitCommand(), setupCommand(), keyStatusCommand(), membersCommand(), raftGroup(), sealCommand(), sealsGroup(), stepDownCommand(),
+			operatorInitCommand(), setup, keyStatusCommand(), membersCommand(), raftGroup(snapshots), sealCommand(), sealsGroup(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
-			diagnoseCommand(), doctorCommand(), exportCommand(), importCommand(), absent("migrate"), absent("usage"), absent("utilization"),
+			diagnoseCommand(), doctorCommand(), export, importData, absent("migrate"), absent("usage"), absent("utilization"),
 		},
 	}
 }

@@ -50,7 +50,7 @@ func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		user := &interruptingUser{interrupt: cancel}
 		sys := IO{Stdout: io.Discard, Stderr: user, ErrIsTerminal: c.terminal, LookupEnv: lookup}
-		code := Run(ctx, strings.Fields("vault operator "+c.args), sys, Build{}, nil)
+		code := Run(ctx, strings.Fields("vault operator "+c.args), sys, Commands(Build{}), nil)
 		cancel()
 
 		warned := strings.Contains(user.seen.String(), "-nonce")

@@ -11,12 +11,12 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-func raftGroup() *command {
+func raftGroup(snapshots *command) *command {
 	return &command{
 		name: "raft", synopsis: "Manage the Raft cluster",
 		help: "Manages the Raft cluster's members and snapshots.",
 		sub: []*command{
-			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshotGroup(),
+			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshots,
 		},
 	}
 }

@@ -10,10 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/accessreport"
 )
 
-type reportLines []string
+// reportLines is a report on access.
+type reportLines struct{ textLines }
+
+// textLines collects the lines of a report.
+type textLines []string
 
 // add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
-func (l *reportLines) add(format string, args ...any) {
+func (l *textLines) add(format string, args ...any) {
 	var line strings.Builder
 	for _, r := range fmt.Sprintf(format, args...) {
 		if unicode.IsPrint(r) {
@@ -25,7 +29,7 @@ func (l *reportLines) add(format string, args ...any) {
 	*l = append(*l, line.String())
 }
 
-func (l reportLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
+func (l textLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
 
 // addHolder appends a blank line, the holder's name, and its subjects.
 func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {
@@ -67,7 +71,7 @@ func (l *reportLines) addRules(rules []accessreport.Rule) {
 // withOmissions returns the text, followed by the limits of the report.
 func (l reportLines) withOmissions(omissions []string) string {
 	if len(omissions) > 0 {
-		l = append(l, "", "Limits of this report:")
+		l.textLines = append(l.textLines, "", "Limits of this report:")
 	}
 	for _, text := range omissions {
 		l.add("  - %s", text)
@@ -118,7 +122,7 @@ func explanationText(report accessreport.Explanation, format nameFormat) string 
 	}
 
 	if report.Suggestion != "" {
-		l = append(l, "", "This rule would allow the request:", "", report.Suggestion)
+		l.textLines = append(l.textLines, "", "This rule would allow the request:", "", report.Suggestion)
 	}
 	return l.withOmissions(report.Omissions)
 }
@@ -159,7 +163,7 @@ func dryRunText(report accessreport.DryRun, format nameFormat) string {
 	if len(report.Rules) == 0 {
 		l.add("No rules would change.")
 	} else if report.Total == 0 && !report.Incomplete {
-		l = append(l, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
+		l.textLines = append(l.textLines, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
 	}
 
 	for _, effect := range report.Effects {

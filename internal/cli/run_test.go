@@ -118,7 +118,7 @@ func TestEveryCommandHasHelp(t *testing.T) {
 			visit(sub, append(slices.Clone(path), sub.name))
 		}
 	}
-	visit(commands("vault", Build{}), nil)
+	visit(Commands(Build{}), nil)
 }
 
 func TestLateFlags(t *testing.T) {
