@@ -63,7 +63,7 @@ type contextAdd struct {
 }
 
 func (a *contextAdd) run(_ context.Context, c *call) error {
-	if err := c.allowOnlyFlags("address", "ca-cert", "tls-server-name", "namespace", "ns", "force"); err != nil {
+	if err := allowOnlyFlags(c, "address", "ca-cert", "tls-server-name", "namespace", "ns", "force"); err != nil {
 		return err
 	}
 
@@ -103,7 +103,7 @@ func (a *contextAdd) run(_ context.Context, c *call) error {
 
 	if isCurrent {
 		c.success("Saved context %q. It is the current context.", name)
-		c.warnOfOverrides(name, saved)
+		warnOfOverrides(c, name, saved)
 	} else {
 		c.success(`Saved context %q. To switch to it, run "%s context use %[1]s".`, name, c.words[0])
 	}
@@ -151,7 +151,7 @@ VAULT_ADDR and ~/.vault-token.
 }
 
 func useContext(_ context.Context, c *call) error {
-	if err := c.allowOnlyFlags(); err != nil {
+	if err := allowOnlyFlags(c); err != nil {
 		return err
 	}
 
@@ -176,7 +176,7 @@ func useContext(_ context.Context, c *call) error {
 	} else {
 		c.success("Switched to context %q at %s.", name, saved.Address)
 	}
-	c.warnOfOverrides(name, saved)
+	warnOfOverrides(c, name, saved)
 	return nil
 }
 
@@ -197,7 +197,7 @@ Deletes a context from this machine. Log out first, to revoke its token.
 }
 
 func deleteContext(c *call, name string, force bool) error {
-	if err := c.allowOnlyFlags("force"); err != nil {
+	if err := allowOnlyFlags(c, "force"); err != nil {
 		return err
 	}
 
@@ -248,7 +248,7 @@ func contextListCommand() *command {
 }
 
 func listContexts(c *call) error {
-	if err := c.allowOnlyFlags("format"); err != nil {
+	if err := allowOnlyFlags(c, "format"); err != nil {
 		return err
 	}
 
@@ -257,7 +257,7 @@ func listContexts(c *call) error {
 		return err
 	}
 	if file.Current != "" {
-		c.warnOfOverrides(file.Current, file.Contexts[file.Current])
+		warnOfOverrides(c, file.Current, file.Contexts[file.Current])
 	}
 
 	entries := []map[string]any{}
@@ -284,7 +284,7 @@ func listContexts(c *call) error {
 }
 
 // allowOnlyFlags refuses the standard flags that would be silently ignored.
-func (c *call) allowOnlyFlags(names ...string) (err error) {
+func allowOnlyFlags(c *call, names ...string) (err error) {
 	c.flags.Visit(func(f *flag.Flag) {
 		if f.Name != "non-interactive" && !slices.Contains(names, f.Name) {
 			err = usagef("%q does not support -%s: pass that flag to the commands that need it", strings.Join(c.words, " "), f.Name)
@@ -294,13 +294,13 @@ func (c *call) allowOnlyFlags(names ...string) (err error) {
 }
 
 // warnOfOverrides names the variables that take precedence over the current context.
-func (c *call) warnOfOverrides(name string, saved savedContext) {
+func warnOfOverrides(c *call, name string, saved savedContext) {
 	var variables []string
 	if chosen := c.env(envContext); chosen != "" && chosen != name {
 		variables = append(variables, envContext)
 	}
 	if name != noContext {
-		variables = append(variables, c.overridingVariables(saved)...)
+		variables = append(variables, overridingVariables(c.IO, saved)...)
 	}
 
 	if len(variables) > 0 {
@@ -309,7 +309,7 @@ func (c *call) warnOfOverrides(name string, saved savedContext) {
 	}
 }
 
-func (sys IO) overridingVariables(saved savedContext) []string {
+func overridingVariables(sys IO, saved savedContext) []string {
 	tls := newOptions(sys).tls
 	changesTrust := func(t api.TLSConfig) bool { return saved.trustOverride(t) != "" }
 	namespace, hasNamespace := sys.LookupEnv(api.EnvVaultNamespace)

@@ -115,28 +115,28 @@ type kvSection struct {
 }
 
 // kvText lays out the path and sections of a secret, each under a centred heading.
-func (s *screen) kvText(pathTitle, path string, sections ...kvSection) string {
+func kvText(c *call, pathTitle, path string, sections ...kvSection) string {
 	var parts []string
 	if path != "" {
-		path = s.outName(path)
+		path = c.outName(path)
 		parts = append(parts, heading(pathTitle, len(path))+"\n"+path)
 	}
 
 	for _, section := range sections {
 		width := len("Key")
 		for key := range section.data {
-			width = max(width, len([]rune(s.outName(key))))
+			width = max(width, len([]rune(c.outName(key))))
 		}
-		parts = append(parts, heading(section.title, width+len("    Value"))+"\n"+s.rawTable(section.data))
+		parts = append(parts, heading(section.title, width+len("    Value"))+"\n"+rawTable(c, section.data))
 	}
 	return strings.Join(parts, "\n\n")
 }
 
 // rawTable is mapTable without readable durations: what a person stored is shown as it is.
-func (s *screen) rawTable(data map[string]any) string {
+func rawTable(c *call, data map[string]any) string {
 	rows := make([]string, 0, len(data))
 	for _, key := range sortedKeys(data) {
-		rows = append(rows, row(s.outName(key), data[key]))
+		rows = append(rows, row(c.outName(key), data[key]))
 	}
 	return keyValue(rows...)
 }
@@ -305,7 +305,7 @@ func printKVSecret(c *call, secret *api.Secret, target kvTarget) error {
 		if data != nil { // a deleted version has metadata only
 			sections = append(sections, kvSection{"Data", data})
 		}
-		return c.kvText("Secret Path", path, sections...)
+		return kvText(c, "Secret Path", path, sections...)
 	})
 }
 

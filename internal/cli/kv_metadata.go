@@ -45,14 +45,14 @@ func kvMetadataGetCommand() *command {
 					return c.printSecret(secret)
 				}
 				c.warnings(secret.Warnings)
-				return c.print(secret, func() string { return c.metadataText(path, secret) })
+				return c.print(secret, func() string { return metadataText(c, path, secret) })
 			}).on(&mount)
 		},
 	}
 }
 
 // metadataText lays out the metadata of a secret and, in their order, of its versions.
-func (s *screen) metadataText(path string, secret *api.Secret) string {
+func metadataText(c *call, path string, secret *api.Secret) string {
 	all, _ := secret.Data["versions"].(map[string]any)
 	general := make(map[string]any, len(secret.Data))
 	for key, value := range secret.Data {
@@ -78,7 +78,7 @@ func (s *screen) metadataText(path string, secret *api.Secret) string {
 			sections = append(sections, kvSection{"Version " + number, version})
 		}
 	}
-	return s.kvText("Metadata Path", path, sections...)
+	return kvText(c, "Metadata Path", path, sections...)
 }
 
 // metadataFlags are the settings of a secret.

@@ -90,7 +90,7 @@ func printKVWritten(c *call, secret *api.Secret, path string) error {
 	}
 	c.warnings(secret.Warnings)
 	return c.print(secret, func() string {
-		return c.kvText("Secret Path", path, kvSection{"Metadata", secret.Data})
+		return kvText(c, "Secret Path", path, kvSection{"Metadata", secret.Data})
 	})
 }
 

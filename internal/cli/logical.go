@@ -30,7 +30,7 @@ query parameters.
 
 func runRead(ctx context.Context, c *call, snapshot snapshotID) error {
 	path := cleanPath(c.args[0])
-	query, err := c.query(1)
+	query, err := parseQuery(c, 1)
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func readRaw(ctx context.Context, c *call, client *api.Client, path string, quer
 	return nil
 }
 
-// query parses the arguments after the first n as query parameters, or nil if there are none.
-func (c *call) query(n int) (map[string][]string, error) {
+// parseQuery parses the arguments after the first n as query parameters, or nil if there are none.
+func parseQuery(c *call, n int) (map[string][]string, error) {
 	data, err := c.data(n)
 	if err != nil || len(data) == 0 {
 		return nil, err
@@ -132,7 +132,7 @@ func runWrite(ctx context.Context, c *call, force bool, send writeMethod) error 
 		printRefusal(c, secret)
 		return apiError("Error writing data to "+c.errName(path), err)
 	}
-	if secret, err = c.completeMFA(ctx, client, secret); err != nil {
+	if secret, err = completeMFA(ctx, c, client, secret); err != nil {
 		return err
 	}
 	return printWritten(c, secret, path)
@@ -193,7 +193,7 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 		setup: func(*flag.FlagSet) action {
 			return func(ctx context.Context, c *call) error {
 				path := cleanPath(c.args[0])
-				query, err := c.query(1)
+				query, err := parseQuery(c, 1)
 				if err != nil {
 					return err
 				}

@@ -76,7 +76,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if secret, err = c.completeMFA(ctx, client, secret); err != nil {
+	if secret, err = completeMFA(ctx, c, client, secret); err != nil {
 		return err
 	}
 	if secret, err = l.unwrap(ctx, client, secret); err != nil {

@@ -33,7 +33,7 @@ removed. In these cases, the exit code is 2.`,
 					return forgetSavedToken(c)
 				}
 
-				client, err := c.selfClient()
+				client, err := selfClient(c)
 				if err != nil {
 					return err
 				}

@@ -12,7 +12,7 @@ import (
 
 // completeMFA prompts for the codes and passkeys that a login needs, and returns the login's token.
 // If it cannot prompt, it returns secret unchanged, so that the user can see what to send to sys/mfa/validate.
-func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.Secret) (*api.Secret, error) {
+func completeMFA(ctx context.Context, c *call, client *api.Client, secret *api.Secret) (*api.Secret, error) {
 	methods := methodsToPrompt(secret)
 	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
 		return secret, nil
@@ -21,7 +21,7 @@ func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.
 	requestID := secret.Auth.MFARequirement.MFARequestID
 	payload := map[string]any{}
 	for _, method := range methods {
-		code, err := c.promptFactor(ctx, client, requestID, method)
+		code, err := promptFactor(ctx, c, client, requestID, method)
 		if err != nil {
 			return nil, err
 		}
@@ -39,9 +39,9 @@ func (c *call) completeMFA(ctx context.Context, client *api.Client, secret *api.
 }
 
 // promptFactor returns the proof for one method. It is empty for a method that sends a push notification.
-func (c *call) promptFactor(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
+func promptFactor(ctx context.Context, c *call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	if isPasskey(method) {
-		return c.promptPasskey(ctx, client, requestID, method)
+		return promptPasskey(ctx, c, client, requestID, method)
 	}
 	if !method.UsesPasscode {
 		return "", nil

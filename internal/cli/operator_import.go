@@ -84,7 +84,7 @@ func importCommand() *command {
 
 			send := request(func(ctx context.Context, c *call, client *api.Client) error {
 				if inPlace.isSet() {
-					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
+					return importInPlace(ctx, c, client, &inPlace, *dryRun, *failOnLoss)
 				}
 
 				fromPath := len(c.args) > 0
@@ -103,7 +103,7 @@ func importCommand() *command {
 						return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 					}
 
-					report, err := c.copyFrom(ctx, client, &old)
+					report, err := copyFrom(ctx, c, client, &old)
 					if err != nil {
 						return apiError("Error copying from the old server (run the same command again to resume)", err)
 					}
@@ -115,14 +115,14 @@ func importCommand() *command {
 					"fail_on_loss": {strconv.FormatBool(*failOnLoss)},
 					"namespace":    {client.Namespace()},
 				}
-				return c.importFile(ctx, client, *identity, *sealConfig, options)
+				return importFromFile(ctx, c, client, *identity, *sealConfig, options)
 			}).action()
 
 			return func(ctx context.Context, c *call) error {
 				if len(inPlace.configs) > 0 {
 					return dryRunTakeover(ctx, c, &inPlace, *dryRun, *failOnLoss)
 				}
-				if err := c.dropOldServerVariables(&old); err != nil {
+				if err := dropOldServerVariables(c, &old); err != nil {
 					return err
 				}
 				return send(ctx, c)
@@ -139,19 +139,19 @@ func cancelOnHangup(ctx context.Context) (_ context.Context, stop func()) {
 	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
-// importFile imports the snapshot, data directory or export that the argument names.
-func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
+// importFromFile imports the snapshot, data directory or export that the argument names.
+func importFromFile(ctx context.Context, c *call, client *api.Client, identity, sealConfig string, fields url.Values) error {
 	ctx, stop := cancelOnHangup(ctx)
 	defer stop()
 
-	file, err := c.openImport(c.args[0], identity)
+	file, err := openImport(c, c.args[0], identity)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 
 	if !file.isExport() {
-		keys, err := c.collectKeyFields(ctx, file, sealConfig)
+		keys, err := collectKeyFields(ctx, c, file, sealConfig)
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // openDataDir opens Vault's data directory, a tar archive of it, or a vault.db file. It returns nil for anything else.
-func (c *call) openDataDir(name string) (*importFile, error) {
+func openDataDir(c *call, name string) (*importFile, error) {
 	dir, err := readDataDir(name)
 	if err != nil {
 		return nil, usagef("Error reading %s: %w", name, err)

@@ -32,7 +32,7 @@ type importFile struct {
 
 // openImport opens the named file or data directory, or stdin if name is "-". An encrypted input is decrypted with the age keys
 // in the file named by identity.
-func (c *call) openImport(name, identity string) (_ *importFile, err error) {
+func openImport(c *call, name, identity string) (_ *importFile, err error) {
 	f := &importFile{}
 	if name == "-" {
 		buffered := bufio.NewReader(c.Stdin)
@@ -41,7 +41,7 @@ func (c *call) openImport(name, identity string) (_ *importFile, err error) {
 		return f, f.setUpDecryption(identity)
 	}
 
-	dir, err := c.openDataDir(name)
+	dir, err := openDataDir(c, name)
 	if err != nil {
 		return nil, err
 	}

@@ -111,7 +111,7 @@ func addOldServerHeaders(from *api.Client, text string) error {
 }
 
 // copyFrom copies the old server's data to the new server. Unless -once is set, it then syncs changes until ctx is canceled.
-func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
+func copyFrom(ctx context.Context, c *call, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	from, err := o.client(c.IO)
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	c.authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
 
-	c.warnOfSeparateVariables(o)
+	warnOfSeparateVariables(c, o)
 
 	interval := o.interval.Duration
 	if interval == 0 {

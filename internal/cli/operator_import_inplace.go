@@ -26,7 +26,7 @@ func (o *inPlaceOptions) registerFlags(f *flag.FlagSet) {
 func (o *inPlaceOptions) isSet() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
-func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
+func importInPlace(ctx context.Context, c *call, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
 	switch {
 	case !o.enabled:
 		return usagef("-lost-node needs -in-place")
@@ -50,7 +50,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	var keys []string
 	// Skip the prompt if the server reports no Vault data or no key threshold. The server will then reject the import and explain why.
 	if status.VaultData != "" && status.T > 0 {
-		keys, err = c.readVaultKeys(ctx, status.RecoverySeal, status.T)
+		keys, err = readVaultKeys(ctx, c, status.RecoverySeal, status.T)
 		if err != nil {
 			return err
 		}
@@ -82,14 +82,14 @@ func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, fai
 	ctx, stop := cancelOnHangup(ctx)
 	defer stop()
 
-	file, err := c.openImport(c.args[0], "")
+	file, err := openImport(c, c.args[0], "")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 
 	report, err := c.DryRunTakeover(ctx, o.configs, file, c.Stderr, func(recovery bool, threshold int) ([]string, error) {
-		return c.readVaultKeys(ctx, recovery, threshold)
+		return readVaultKeys(ctx, c, recovery, threshold)
 	})
 	if err != nil {
 		return apiError("The takeover would fail", err)
@@ -97,12 +97,12 @@ func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, fai
 	return printImport(c, report, "", failOnLoss)
 }
 
-func (c *call) readVaultKeys(ctx context.Context, recovery bool, threshold int) ([]string, error) {
+func readVaultKeys(ctx context.Context, c *call, recovery bool, threshold int) ([]string, error) {
 	label := "Unseal Key"
 	if recovery {
 		label = "Recovery Key"
 	}
-	return c.readShares(ctx, label, threshold)
+	return readOldShares(ctx, c, label, threshold)
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {

@@ -15,7 +15,7 @@ import (
 
 // collectKeyFields returns the form fields that the server needs to decrypt file. They contain the unseal keys, or the key
 // that the auto seal protects.
-func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
+func collectKeyFields(ctx context.Context, c *call, file *importFile, sealConfig string) (url.Values, error) {
 	if isStdin := file.closer == nil; isStdin {
 		return nil, usagef("The data on stdin is not an export. " +
 			"To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
@@ -31,11 +31,11 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 			return nil, usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys",
 				sealing.Threshold)
 		}
-		keys, err := c.readShares(ctx, "Unseal Key", sealing.Threshold)
+		keys, err := readOldShares(ctx, c, "Unseal Key", sealing.Threshold)
 		return url.Values{"key": keys}, err
 	}
 
-	key, err := c.unwrapOldSealKey(ctx, sealConfig, sealing.Root)
+	key, err := unwrapOldSealKey(ctx, c, sealConfig, sealing.Root)
 	if err != nil {
 		return nil, err
 	}
@@ -45,23 +45,23 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 
 // unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal that is configured in the file named by
 // sealConfig. If sealConfig is empty or the seal is not supported, it asks the user for the plaintext.
-func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root vaultstorage.WrappedValue) ([]byte, error) {
+func unwrapOldSealKey(ctx context.Context, c *call, sealConfig string, root vaultstorage.WrappedValue) ([]byte, error) {
 	if sealConfig == "" {
-		return c.readUnwrappedKey(ctx, root)
+		return readUnwrappedKey(ctx, c, root)
 	}
 
 	key, err := c.UnwrapOldSeal(ctx, sealConfig, root)
 	switch {
 	case err == errors.ErrUnsupported:
-		return c.readUnwrappedKey(ctx, root)
+		return readUnwrappedKey(ctx, c, root)
 	case err != nil:
 		return nil, usagef("Error opening the old cluster's %s seal: %w", root.SealType, err)
 	}
 	return key, nil
 }
 
-// readShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
-func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
+// readOldShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
+func readOldShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
 		text, err := c.pipedSecret(ctx, label)
 		if ctx.Err() != nil {
@@ -130,7 +130,7 @@ func findShares(text string) (shares []string) {
 }
 
 // readUnwrappedKey reads and checks the plaintext of root.Sealed. unwrapHelp tells the user how to get that plaintext.
-func (c *call) readUnwrappedKey(ctx context.Context, root vaultstorage.WrappedValue) ([]byte, error) {
+func readUnwrappedKey(ctx context.Context, c *call, root vaultstorage.WrappedValue) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {
 		return nil, usagef("%s", help)

@@ -72,7 +72,7 @@ func TestOpenImportClosesRejectedFile(t *testing.T) {
 	if err := os.WriteFile(name, []byte(pgpArmorHeader), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := new(call).openImport(name, ""); err == nil {
+	if _, err := openImport(new(call), name, ""); err == nil {
 		t.Fatal("a PGP file is accepted")
 	}
 

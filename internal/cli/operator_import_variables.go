@@ -28,7 +28,7 @@ func (o *oldServer) isExported(sys IO) bool {
 
 // dropOldServerVariables keeps the old server's variables from the new one, if VAULT_ADDR names the old and -address the new.
 // The token and the namespace stay, because the old server has its own, and no flag passes a token. So does the CA, which is public.
-func (c *call) dropOldServerVariables(old *oldServer) error {
+func dropOldServerVariables(c *call, old *oldServer) error {
 	o := c.options
 	namesAnotherServer := contextServer{Address: old.address}.differsFrom(cmp.Or(o.agentAddress, o.address))
 	usesContext := o.context != "" && o.context != noContext // which drops all variables
@@ -53,9 +53,9 @@ func (c *call) dropOldServerVariables(old *oldServer) error {
 }
 
 // warnOfSeparateVariables runs before the first request, because a server may well be reachable without its proxy.
-func (c *call) warnOfSeparateVariables(old *oldServer) {
+func warnOfSeparateVariables(c *call, old *oldServer) {
 	if old.isExported(c.IO) {
-		c.warnOfDroppedVariables()
+		warnOfDroppedVariables(c)
 		return
 	}
 
@@ -70,7 +70,7 @@ func (c *call) warnOfSeparateVariables(old *oldServer) {
 }
 
 // warnOfDroppedVariables names the old server's variables that the new one does not use, except for the CA.
-func (c *call) warnOfDroppedVariables() {
+func warnOfDroppedVariables(c *call) {
 	var dropped []string
 	for _, name := range append(connectionVariables(), api.EnvVaultMFA) {
 		isCA := name == api.EnvVaultCACert || name == api.EnvVaultCACertBytes || name == api.EnvVaultCAPath

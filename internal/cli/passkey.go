@@ -20,7 +20,7 @@ import (
 // promptPasskey opens a browser to verify or enroll a passkey for a pending login. It returns the proof for sys/mfa/validate.
 //
 // The browser sends its response only to localhost, so an attacker gains nothing by sending a victim a link to the page.
-func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
+func promptPasskey(ctx context.Context, c *call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	step := "challenge"
 	if method.SelfEnrollmentEnabled {
 		step = "self-enroll"

@@ -46,7 +46,7 @@ Creates a policy, or replaces the policy with that name. PATH is a file, or "-" 
 			limit := f.Int("limit", 0, "With -dry-run, the maximum number of results (1000 by default). If set, this is also the maximum number of secrets listed per access change (20 by default).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				name := policyName(c.args[0])
-				rules, err := c.fileOrStdin(c.args[1])
+				rules, err := fileOrStdin(c, c.args[1])
 				if err != nil {
 					return usagef("Error reading policy: %w", err)
 				}
@@ -71,7 +71,7 @@ Creates a policy, or replaces the policy with that name. PATH is a file, or "-" 
 	}
 }
 
-func (c *call) fileOrStdin(path string) (string, error) {
+func fileOrStdin(c *call, path string) (string, error) {
 	var content []byte
 	var err error
 	if path == "-" {

@@ -105,7 +105,7 @@ type restoreStatus struct {
 	} `json:"snapshot,omitempty"`
 }
 
-func (r *restoreStatus) rows() []string {
+func restoreRows(r *restoreStatus) []string {
 	if r == nil {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (r *restoreStatus) rows() []string {
 // that one; such a refusal is no error here.
 func printStatus(ctx context.Context, c *call, client *api.Client, status *sealStatus) error {
 	full := *status
-	if !full.showsSeals() {
+	if !showsSeals(&full) {
 		full.Seals, full.SharesUnseal = nil, nil
 	}
 	client.SetMaxRetries(0) // a sealed server answers 503, and will again
@@ -144,10 +144,10 @@ func printStatus(ctx context.Context, c *call, client *api.Client, status *sealS
 		return err
 	}
 	c.warnings(status.Warnings)
-	return c.print(full, full.table)
+	return c.print(full, func() string { return statusTable(&full) })
 }
 
-func (s *sealStatus) table() string {
+func statusTable(s *sealStatus) string {
 	rows := []string{row("Seal Type", s.Type)}
 	shares := "Total Shares"
 	if s.RecoverySeal {
@@ -168,7 +168,7 @@ func (s *sealStatus) table() string {
 	if s.VaultData != "" {
 		rows = append(rows, row("Vault Data", s.VaultData))
 	}
-	rows = append(rows, s.Restore.rows()...)
+	rows = append(rows, restoreRows(s.Restore)...)
 	if s.Migration {
 		rows = append(rows, row("Seal Migration in Progress", s.Migration))
 	}
@@ -184,10 +184,10 @@ func (s *sealStatus) table() string {
 		rows = append(rows, row("Removed From Cluster", *s.RemovedFromCluster))
 	}
 	rows = append(rows, row("HA Enabled", s.HAEnabled))
-	return keyValue(append(rows, s.haRows()...)...)
+	return keyValue(append(rows, haRows(s)...)...)
 }
 
-func (s *sealStatus) haRows() []string {
+func haRows(s *sealStatus) []string {
 	if !s.HAEnabled || s.Sealed {
 		return nil
 	}

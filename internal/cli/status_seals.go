@@ -21,7 +21,7 @@ type sealHealth struct {
 }
 
 // showsSeals reports whether to list the seals. With one healthy seal, the output must match Vault's, because scripts parse it.
-func (s *sealStatus) showsSeals() bool {
+func showsSeals(s *sealStatus) bool {
 	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h sealHealth) bool {
 		isMissing := !h.Configured && !h.Healthy
 		return h.Pending != "" || h.UnhealthySince != "" || isMissing

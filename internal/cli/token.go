@@ -103,7 +103,7 @@ func tokenLookupCommand() *command {
 			var accessor bool
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				token, err := c.tokenArg(ctx, accessor)
+				token, err := tokenArg(ctx, c, accessor)
 				if err != nil {
 					return err
 				}
@@ -127,7 +127,7 @@ func tokenLookupCommand() *command {
 }
 
 // tokenArg is the optional argument of the token commands; "-" reads it from stdin.
-func (c *call) tokenArg(ctx context.Context, accessor bool) (string, error) {
+func tokenArg(ctx context.Context, c *call, accessor bool) (string, error) {
 	if len(c.args) == 0 {
 		if accessor {
 			return "", usagef("-accessor needs the accessor as an argument")
@@ -150,7 +150,7 @@ func tokenRenewCommand() *command {
 			f.Var(&increment, "i", "")
 			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is still renewed.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				token, err := c.tokenArg(ctx, accessor)
+				token, err := tokenArg(ctx, c, accessor)
 				if err != nil {
 					return err
 				}
@@ -212,7 +212,7 @@ func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, 
 	case mode != "" && mode != "orphan" && mode != "path":
 		return usagef("Invalid mode: %s (valid: orphan, path)", mode)
 	}
-	token, err := c.tokenArg(ctx, accessor)
+	token, err := tokenArg(ctx, c, accessor)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ func (t ownToken) user() string {
 }
 
 // selfClient ignores VAULT_WRAP_TTL, because a wrapped lookup would hide that a token is a root token.
-func (c *call) selfClient() (*api.Client, error) {
+func selfClient(c *call) (*api.Client, error) {
 	if c.given("wrap-ttl") {
 		return nil, usagef("This command has no response to wrap: leave out -wrap-ttl")
 	}

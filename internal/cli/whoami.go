@@ -26,7 +26,7 @@ printed. Without a valid token, the exit code is 2.
 }
 
 func runWhoami(ctx context.Context, c *call) error {
-	client, err := c.selfClient()
+	client, err := selfClient(c)
 	if err != nil {
 		return err
 	}
