@@ -214,3 +214,15 @@ func loginHelp(kind string) (text string, known bool) {
 	body, known := help[kind]
 	return "Usage: vault login -method=" + kind + " " + body, known
 }
+
+const jwtLoginHelp = `[role=ROLE] [jwt=TOKEN | audience=AUDIENCE]
+
+  Logs in with a signed token. jwt=@file reads the token from a file.
+
+  Without jwt=, a job on GitHub Actions or Forgejo uses its own ID token. The job needs "id-token: write" under
+  "permissions" on GitHub, or "enable-openid-connect: true" on Forgejo. The login's token is then hidden in every
+  output format, unless you pass -field=token, -token-only or -no-store.
+
+  audience=AUDIENCE
+      The audience of the job's ID token, which the role must list in bound_audiences.
+      The default is the server's address, without a trailing slash.`

@@ -8,11 +8,8 @@ package cli
 
 import (
 	"context"
-	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -23,16 +20,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/cli/mirror"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
-)
-
-// Exit codes. `status` and `operator init -status` give 2 a meaning of their own.
-const (
-	exitOK      = 0
-	exitUsage   = 1 // the command line, a local file or the terminal is at fault
-	exitAPI     = 2 // the server could not be reached, refused, or has no such thing
-	exitUnknown = 127
 )
 
 // IO is the process as a command sees it. Everything a command reads or writes goes through it, so a
@@ -135,26 +123,6 @@ func (sys IO) env(name string) string {
 // Program is a command that is no client of a server, and so is brought from outside: args are those after its name. It returns the exit code.
 type Program func(ctx context.Context, args []string) int
 
-// Build says which program this is; `version` prints it.
-type Build struct {
-	API      string // version of Vault whose commands these are, which scripts compare
-	Version  string // without the leading v: "1.0.0"
-	Revision string // the commit, may be empty
-	Date     string // RFC 3339, may be empty
-}
-
-func (b Build) String() string {
-	own := "Strongroom v" + strings.TrimPrefix(b.Version, "v")
-	if b.Revision != "" {
-		own += ", " + b.Revision
-	}
-	text := "Vault v" + b.API + " (" + own + ")"
-	if b.Date != "" {
-		text += ", built " + b.Date
-	}
-	return text
-}
-
 // Run carries out one command line and returns the exit code: 0 done, 1 wrong usage or a local fault,
 // 2 an answer from the server that is an error, 127 no such command. args are os.Args, args[0] included:
 // its base name is what help texts call the program. ctx ends requests and questions under way; it should end
@@ -211,91 +179,6 @@ func Run(ctx context.Context, args []string, sys IO, root *command, programs map
 	return found.run(ctx, sys, path, rest)
 }
 
-// failure is an error with the exit code it earns. A nil err ends the command silently.
-type failure struct {
-	code int
-	err  error
-}
-
-func (f *failure) Error() string {
-	if f.err == nil {
-		return fmt.Sprintf("exit %d", f.code)
-	}
-	return f.err.Error()
-}
-
-func (f *failure) Unwrap() error { return f.err }
-
-// usagef is a fault on this side: exit code 1.
-func usagef(format string, args ...any) error {
-	return &failure{exitUsage, fmt.Errorf(format, args...)}
-}
-
-// answerf is a fault of the server's answer that is no API error, such as a missing value: exit code 2.
-func answerf(format string, args ...any) error {
-	return &failure{exitAPI, fmt.Errorf(format, args...)}
-}
-
-// apiError says what was attempted and why the server did not do it: exit code 2.
-func apiError(attempt string, err error) error {
-	if err == nil {
-		return nil
-	}
-	var already *failure
-	if errors.As(err, &already) {
-		return err
-	}
-	return &failure{exitAPI, fmt.Errorf("%s: %w", attempt, err)}
-}
-
-// silent ends the command with code and no further text.
-func silent(code int) error { return &failure{code: code} }
-
-// report prints err and returns the exit code.
-func report(sys IO, err error) int {
-	if err == nil {
-		return exitOK
-	}
-	code := exitAPI
-	var failed *failure
-	if errors.As(err, &failed) {
-		code = failed.code
-		if failed.err == nil {
-			return code
-		}
-	}
-	sys.complain(ansiRed, err.Error()+hint(err))
-	return code
-}
-
-// hint says what to do about the errors that everybody meets on the first day.
-func hint(err error) string {
-	address, ca := "-address or VAULT_ADDR", "-ca-cert or VAULT_CACERT"
-	if _, isOldServer := errors.AsType[mirror.OldServerError](err); isOldServer {
-		address, ca = "-from", "-from-ca-cert or VAULT_FROM_CACERT"
-	}
-
-	var authority x509.UnknownAuthorityError
-	var name *net.DNSError
-	var nobody anonymous
-	text := err.Error()
-	switch {
-	case errors.As(err, &authority):
-		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with " + ca + "."
-	case strings.Contains(text, "server gave HTTP response to HTTPS client"):
-		return "\n\nThe server uses plain HTTP: use an http:// address in " + address + "."
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return "\n\nNothing is listening at that address: start the server, or set its address with " + address + "."
-	case strings.Contains(text, "unsupported protocol scheme"), strings.Contains(text, "first path segment in URL cannot contain colon"):
-		return "\n\nThe address must begin with https:// or http://: fix the value of " + address + "."
-	case errors.As(err, &nobody):
-		return "\n\nNo token was sent: run the login command first, or set VAULT_TOKEN."
-	case errors.As(err, &name) && name.IsNotFound:
-		return "\n\nThe host name was not found: fix the value of " + address + "."
-	}
-	return ""
-}
-
 const (
 	ansiRed    = "\x1b[31m"
 	ansiYellow = "\x1b[33m"
@@ -314,4 +197,24 @@ func (sys IO) complain(colour, text string) {
 		return
 	}
 	fmt.Fprintln(sys.Stderr, colour+text+ansiReset)
+}
+
+// Build says which program this is; `version` prints it.
+type Build struct {
+	API      string // version of Vault whose commands these are, which scripts compare
+	Version  string // without the leading v: "1.0.0"
+	Revision string // the commit, may be empty
+	Date     string // RFC 3339, may be empty
+}
+
+func (b Build) String() string {
+	own := "Strongroom v" + strings.TrimPrefix(b.Version, "v")
+	if b.Revision != "" {
+		own += ", " + b.Revision
+	}
+	text := "Vault v" + b.API + " (" + own + ")"
+	if b.Date != "" {
+		text += ", built " + b.Date
+	}
+	return text
 }

@@ -84,11 +84,6 @@ func (r request) action() action {
 	}
 }
 
-// anonymous is a refusal of a request that was sent without a token.
-type anonymous struct{ error }
-
-func (a anonymous) Unwrap() error { return a.error }
-
 // noFlags is the setup of a command that sends something and has no flags of its own.
 func noFlags(r request) func(*flag.FlagSet) action {
 	return func(*flag.FlagSet) action { return r.action() }
@@ -372,3 +367,7 @@ func wrap(text string, width int) string {
 	}
 	return b.String()
 }
+
+// absent is a command of Vault's that a later release brings: it is named, so that a script that uses it
+// learns why it failed.
+func absent(name string) *command { return &command{name: name, absent: true} }

@@ -154,14 +154,6 @@ func flagValues(sys IO, name string) []string {
 	return nil
 }
 
-func prefixed(prefix string, texts []string) []string {
-	all := make([]string, 0, len(texts))
-	for _, text := range texts {
-		all = append(all, prefix+text)
-	}
-	return all
-}
-
 // known are names of the server's that complete last in a command.
 func known(ctx context.Context, client *api.Client, command, last string) []string {
 	folder := last[:strings.LastIndex(last, "/")+1]
@@ -294,14 +286,6 @@ func installCompletion(sys IO, program string, install bool) error {
 	return nil
 }
 
-// quote is text as one word of a shell.
-func quote(text string) string {
-	if !strings.ContainsAny(text, " '\"\\$`&|;<>()*?[]#~!{}\t\n") {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
 // editLine has line in a file that is there, once, or not at all, and says whether that was news.
 func editLine(path, line string, want bool) (changed bool, err error) {
 	text, err := os.ReadFile(path)
@@ -353,4 +337,9 @@ func fishCompletion(home, script, program string, install bool) (changed bool, e
 		return false, err
 	}
 	return true, os.WriteFile(path, []byte(script+"\n"), 0o644)
+}
+
+// debugTargets are what `debug` can collect.
+func debugTargets() []string {
+	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
 }

@@ -31,19 +31,6 @@ func TestSuggestedCommandsNameTheContext(t *testing.T) {
 	}
 }
 
-func TestContextAdviceChangesOnlyClientCommands(t *testing.T) {
-	for _, want := range []string{
-		`run "vault policy delete -context=a apps", or 'sr status -context=a'`,
-		"VAULT_NAMESPACE= vault operator raft snapshot load -context=a -url=b",
-		"kubectl -n vault delete pod; kubectl exec vault-0 -- vault status",
-		`"vault context add", "vault agent", "vault kv", error: vault is sealed`,
-	} {
-		if got := (contextAdvice{Commands(Build{}), "sr", "a"}).rewrite(strings.ReplaceAll(want, " -context=a", "")); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	}
-}
-
 func TestDoctorNamesTheAddressForItsFixes(t *testing.T) {
 	other := serve(t, map[string]answer{"GET sys/doctor": ok(`{"data":{"status":"ok","checks":[{"findings":[{"fix":"vault audit list"}]}]}}`)})
 

@@ -2,84 +2,18 @@ package cli
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
-	"path/filepath"
 	"reflect"
-	"strings"
-	"sync"
 	"testing"
 )
 
-func contextsVector(t testing.TB) string {
-	content, err := os.ReadFile("../../docs/format/vectors/contexts.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(content)
-}
-
-func TestContextFileFormat(t *testing.T) {
-	const name, token = ".vault-contexts/contexts.json", "example-token-of-prod"
-	vector := contextsVector(t)
-	l := newLaptop(t)
-	l.expect(0, "context use none")
-	path := l.writeFile(name, vector)
-
-	l.expectToken("", token)
-	l.expect(0, "context use prod")
-	if written, _ := os.ReadFile(path); string(written) != vector {
-		t.Errorf("wrote %s", written)
-	}
-	if list := l.expect(0, "context list -format=json", "team"); strings.Contains(list, token) {
-		t.Error("the list has the token")
-	}
-
-	for _, damaged := range []string{
-		"", "{}", `{"version":1}`, vector[:len(vector)-9], vector + vector,
-		strings.Replace(vector, "ca_cert", "cacert", 1),
-		strings.Replace(vector, "MII", "!", 1),
-		strings.Replace(vector, `"prod"`, `"gone"`, 1),
-		strings.Replace(vector, `"dev"`, `"$(dev)"`, 1),
-		strings.Replace(vector, ": 1,", ": 2,", 1),
-	} {
-		l.writeFile(name, damaged)
-		l.expect(1, "print token", path)
-		l.expect(1, "context use none", path)
-		l.expect(0, "print token -context=none")
-		l.expect(0, "version")
-	}
-}
-
-func TestContextWritersLoseNothing(t *testing.T) {
-	l := newLaptop(t)
-	var writers sync.WaitGroup
-	for i := range 16 {
-		writers.Go(func() { l.expect(0, fmt.Sprint("context add -address=https://host c", i)) })
-	}
-	writers.Wait()
-
-	if list := l.expect(0, "context list"); strings.Count(list, "https://host") != 16 {
-		t.Error(list)
-	}
-	for _, name := range []string{"", "contexts.json"} {
-		info, err := os.Stat(filepath.Join(l.env["HOME"], ".vault-contexts", name))
-		if err != nil || info.Mode()&0o077 != 0 {
-			t.Errorf("%q is not private: %v, %v", name, info, err)
-		}
-	}
-}
-
-func TestContextsNeedNoHome(t *testing.T) {
-	for _, home := range []string{"", os.DevNull} {
-		l := newLaptop(t).with("HOME="+home, "VAULT_TOKEN=exported")
-		l.expectToken("", "exported")
-		l.expect(1, "context add -address=https://host a", "HOME")
-	}
-}
-
 func FuzzParseContexts(f *testing.F) {
-	f.Add(contextsVector(f))
+	vector, err := os.ReadFile("../../docs/format/vectors/contexts.json")
+	if err != nil {
+		f.Fatal(err)
+	}
+
+	f.Add(string(vector))
 	f.Fuzz(func(t *testing.T, content string) {
 		file, err := parseContexts([]byte(content))
 		if err != nil {

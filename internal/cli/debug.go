@@ -17,11 +17,6 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// debugTargets are what `debug` can collect.
-func debugTargets() []string {
-	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
-}
-
 func debugCommand() *command {
 	return &command{
 		name: "debug", synopsis: "Collect diagnostics from a server", activity: "Collecting diagnostics", status: statusAlways,

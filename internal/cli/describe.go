@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -159,10 +158,4 @@ func needsSudo(ctx context.Context, c *call, path string) bool {
 
 	client, err := c.client()
 	return err == nil && mountType(ctx, client, path) == "pki"
-}
-
-// forcesNamespaceDeletion reports whether a DELETE abandons a namespace's leases, which needs sudo.
-func forcesNamespaceDeletion(path string, query map[string][]string) bool {
-	force, err := strconv.ParseBool(strings.ToLower(strings.Join(query["force"], ",")))
-	return err == nil && force && strings.Contains("/"+path, "/sys/namespaces/")
 }

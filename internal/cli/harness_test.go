@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
@@ -188,4 +192,41 @@ func runGolden(t *testing.T, cases []goldenCase) {
 			}
 		})
 	}
+}
+
+// takeRequests returns the requests since the last call, without repetitions.
+func (f *fakeServer) takeRequests() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	var requests []string
+	for _, r := range f.seen {
+		header := r.header.Clone()
+		header.Del("Content-Type") // has a random boundary
+		requests = append(requests, fmt.Sprint(r.line, header))
+	}
+	f.seen = nil
+	slices.Sort(requests)
+	return slices.Compact(requests)
+}
+
+// clientOf returns a client of a server that has only the given responses, by path.
+func clientOf(t *testing.T, responses map[string]string) *api.Client {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, exists := responses[strings.TrimPrefix(r.URL.Path, "/v1/")]
+		if !exists {
+			body = `{"errors":["unsupported path"]}`
+			w.WriteHeader(http.StatusNotFound)
+		} else if strings.HasPrefix(body, `{"errors"`) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		fmt.Fprint(w, body)
+	}))
+	t.Cleanup(server.Close)
+
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
 }

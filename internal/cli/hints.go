@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -102,20 +100,4 @@ func requestCapability(method string, query url.Values) string {
 	default:
 		return strings.ToLower(method)
 	}
-}
-
-// adviseOnFolder adds "kv list" to the error of "kv get", if the target is a folder.
-// The check is audited and counts as a use of the token, so a script that captures the output does not send it.
-func adviseOnFolder(ctx context.Context, c *call, client *api.Client, target kvTarget, err error) error {
-	if !c.ErrIsTerminal || !c.OutIsTerminal || !slices.Equal(c.words[1:], []string{"kv", "get"}) {
-		return err
-	}
-
-	if target.key != "" {
-		firstKey := &page{limit: 1}
-		if keys, _ := firstKey.list(ctx, c, client, target.path("metadata")); keys == nil {
-			return err
-		}
-	}
-	return withNextCommand(c, err, "This path is a folder. To list its secrets, run:", "kv list", mountPath(target.mount+target.key))
 }

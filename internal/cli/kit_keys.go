@@ -78,3 +78,13 @@ func parseKitKeys(text string) (keys kitKeys, conflict bool) {
 	}
 	return keys, conflict
 }
+
+// kitKeys are known only to the run that created them.
+type kitKeys struct {
+	Shares   []string `json:"shares"`
+	Password string   `json:"password"`
+
+	otherThreshold bool // the shares come from a kit that does not say "any three"
+
+	earlierShares []string // of the kit's lists before that of Shares
+}

@@ -11,19 +11,6 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// exitDifferent keeps a difference apart from exitUsage, until diffExitCode translates both.
-const exitDifferent = -1
-
-func diffExitCode(code int) int {
-	switch code {
-	case exitOK:
-		return 0
-	case exitDifferent:
-		return 1
-	}
-	return 2
-}
-
 func kvDiffCommand() *command {
 	return &command{
 		name: "diff", synopsis: "Compare two secrets or folders", activity: "Comparing", status: statusEarly,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -44,14 +43,6 @@ func (l kvLocation) equals(other kvLocation) bool {
 func (l kvLocation) contains(other kvLocation) bool {
 	isBelow := l.key == "" || strings.HasPrefix(other.key, l.key+"/")
 	return l.accessor == other.accessor && isBelow
-}
-
-// visibleName quotes a name that a terminal would interpret, or whose ends would be invisible.
-func visibleName(name string) string {
-	if name == "" || name != strings.TrimSpace(name) {
-		return strconv.Quote(name)
-	}
-	return printable(name)
 }
 
 // locate resolves an argument. It refuses other engines than KV, where a read could issue credentials.

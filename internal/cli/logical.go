@@ -5,8 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -145,23 +145,6 @@ func printRefusal(c *call, secret *api.Secret) {
 	}
 }
 
-// printWritten prints the answer to a write, which is often nothing but success.
-func printWritten(c *call, secret *api.Secret, path string) error {
-	if secret == nil {
-		if c.options.field != "" {
-			return usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.options.field)
-		}
-		c.success("Data written to: %s", c.outName(path))
-		return nil
-	}
-	if secret.Auth == nil && secret.WrapInfo == nil && len(secret.Data) == 0 && c.isTable() && c.options.field == "" {
-		c.success("Data written to: %s", c.outName(path))
-		c.warnings(secret.Warnings)
-		return nil
-	}
-	return c.printSecret(secret)
-}
-
 func patchCommand() *command {
 	return &command{
 		name: "patch", synopsis: "Change some fields at an API path",
@@ -213,18 +196,6 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 			}
 		},
 	}
-}
-
-// printDeleted prints the answer to a delete.
-func printDeleted(c *call, secret *api.Secret, path string) error {
-	if secret != nil && (len(secret.Data) > 0 || secret.WrapInfo != nil || !c.isTable()) {
-		return c.printSecret(secret)
-	}
-	c.success("Data deleted (if it existed) at: %s", c.outName(path))
-	if secret != nil {
-		c.warnings(secret.Warnings)
-	}
-	return nil
 }
 
 func listCommand() *command {
@@ -289,39 +260,8 @@ needs the scan capability.
 	}
 }
 
-// page is the part of a list to fetch; the zero page is all of it.
-type page struct {
-	after    string
-	limit    int
-	snapshot snapshotID
-}
-
-func (p *page) declare(f *flag.FlagSet) {
-	f.StringVar(&p.after, "after", "", "List only the keys that sort after this key.")
-	f.IntVar(&p.limit, "limit", 0, "Maximum number of keys to list. 0 lists all keys.")
-	p.snapshot.registerFlags(f)
-}
-
-// list fetches the page of the keys below path; nil is none.
-func (p *page) list(ctx context.Context, c *call, client *api.Client, path string) (*api.Secret, error) {
-	if *p == (page{}) {
-		return client.Logical().ListWithContext(ctx, path)
-	}
-	return p.read(ctx, c, client, path, "list")
-}
-
-// read fetches the page by a GET that is a list, or a scan, in its query.
-func (p *page) read(ctx context.Context, c *call, client *api.Client, path, verb string) (*api.Secret, error) {
-	query := p.snapshot.addTo(map[string][]string{verb: {"true"}}, c, path)
-	if p.after != "" {
-		query["after"] = []string{p.after}
-	}
-	if p.limit != 0 {
-		query["limit"] = []string{strconv.Itoa(p.limit)}
-	}
-	secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
-	if isStatus(err, http.StatusNotFound) {
-		return nil, nil
-	}
-	return secret, err
+// forcesNamespaceDeletion reports whether a DELETE abandons a namespace's leases, which needs sudo.
+func forcesNamespaceDeletion(path string, query map[string][]string) bool {
+	force, err := strconv.ParseBool(strings.ToLower(strings.Join(query["force"], ",")))
+	return err == nil && force && strings.Contains("/"+path, "/sys/namespaces/")
 }

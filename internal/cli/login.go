@@ -140,46 +140,6 @@ func (l *login) givenToken(ctx context.Context, c *call) (string, error) {
 	return c.secretArg(ctx, 0, "Token")
 }
 
-// tokenAsAuth puts a lookup's answer in the form in which methods return a new token.
-func tokenAsAuth(secret *api.Secret, token string) (*api.Secret, error) {
-	accessor, err := secret.TokenAccessor()
-	if err != nil {
-		return nil, err
-	}
-	remaining, err := secret.TokenTTL()
-	if err != nil {
-		return nil, err
-	}
-	renewable, err := secret.TokenIsRenewable()
-	if err != nil {
-		return nil, err
-	}
-	own := texts(secret.Data["policies"])
-	identity := texts(secret.Data["identity_policies"])
-	return &api.Secret{
-		RequestID: secret.RequestID,
-		Warnings:  secret.Warnings,
-		Auth: &api.SecretAuth{
-			ClientToken:      token,
-			Accessor:         accessor,
-			Policies:         append(append([]string{}, own...), identity...),
-			TokenPolicies:    own,
-			IdentityPolicies: identity,
-			Renewable:        renewable,
-			LeaseDuration:    int(remaining.Seconds()),
-		},
-	}, nil
-}
-
-func texts(value any) []string {
-	values, _ := value.([]any)
-	list := make([]string, 0, len(values))
-	for _, v := range values {
-		list = append(list, fmt.Sprint(v))
-	}
-	return list
-}
-
 // withMethod writes the arguments to the login path of the method.
 func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*api.Secret, error) {
 	data, err := c.data(0)

@@ -14,18 +14,6 @@ import (
 // hiddenToken replaces a token in output that goes to a job's log.
 const hiddenToken = "(hidden)"
 
-const jwtLoginHelp = `[role=ROLE] [jwt=TOKEN | audience=AUDIENCE]
-
-  Logs in with a signed token. jwt=@file reads the token from a file.
-
-  Without jwt=, a job on GitHub Actions or Forgejo uses its own ID token. The job needs "id-token: write" under
-  "permissions" on GitHub, or "enable-openid-connect: true" on Forgejo. The login's token is then hidden in every
-  output format, unless you pass -field=token, -token-only or -no-store.
-
-  audience=AUDIENCE
-      The audience of the job's ID token, which the role must list in bound_audiences.
-      The default is the server's address, without a trailing slash.`
-
 // inActionsJob reports whether the command runs on GitHub Actions or Forgejo, whose runner sets GitHub's variables too.
 func inActionsJob(sys IO) bool {
 	return sys.env("GITHUB_ACTIONS") == "true" || sys.env(envIDTokenURL) != ""

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -151,38 +150,6 @@ func TestLoginUnwrapsBeforeItKeeps(t *testing.T) {
 	got = term.run("login", "-method=jwt", "-wrap-ttl=60", "-token-only", "role=r")
 	if got.stdout != "hvs.wrap" {
 		t.Errorf("-token-only printed %q, want the wrapping token", got.stdout)
-	}
-}
-
-func TestTokenFile(t *testing.T) {
-	home := t.TempDir()
-	file := tokenFileIn(home)
-	if token, err := file.read(); token != "" || err != nil {
-		t.Fatalf("with no file: %q, %v", token, err)
-	}
-	path := filepath.Join(home, ".vault-token")
-	if err := os.WriteFile(path, []byte("old\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if token, err := file.read(); token != "old" || err != nil {
-		t.Fatalf("read %q, %v", token, err)
-	}
-	if err := file.write("new"); err != nil {
-		t.Fatal(err)
-	}
-	info, err := os.Stat(path)
-	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v, want 0600 even though the old file was wider", info.Mode(), err)
-	}
-	if content, _ := os.ReadFile(path); string(content) != "new" {
-		t.Errorf("content %q", content)
-	}
-	entries, err := os.ReadDir(home)
-	if err != nil || len(entries) != 1 {
-		t.Errorf("%v, %v: want the token file alone", entries, err)
-	}
-	if err := tokenFileIn(filepath.Join(home, "none")).write("x"); err == nil {
-		t.Error("written into a folder that is not there")
 	}
 }
 

@@ -92,18 +92,3 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	}
 	return methods
 }
-
-// mfaFields returns the output fields for a login that is waiting for MFA.
-func mfaFields(requirement *api.MFARequirement) []namedField {
-	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
-	for _, name := range sortedKeys(requirement.MFAConstraints) {
-		for _, m := range requirement.MFAConstraints[name].Any {
-			prefix := "mfa_constraint_" + name + "_" + m.Type + "_"
-			fields = append(fields, field(prefix+"id", m.ID), field(prefix+"uses_passcode", m.UsesPasscode))
-			if m.Name != "" {
-				fields = append(fields, field(prefix+"name", m.Name))
-			}
-		}
-	}
-	return fields
-}

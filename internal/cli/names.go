@@ -88,3 +88,27 @@ func (sys IO) warnOfOuterSpace(arg string) {
 		sys.complain(ansiYellow, "WARNING! The path "+strconv.Quote(arg)+" begins or ends with a space, which is part of the name.")
 	}
 }
+
+// printable quotes untrusted text, such as an object name, if it has characters that a terminal would interpret.
+func printable(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(text)
+	}
+	return text
+}
+
+// visibleName quotes a name that a terminal would interpret, or whose ends would be invisible.
+func visibleName(name string) string {
+	if name == "" || name != strings.TrimSpace(name) {
+		return strconv.Quote(name)
+	}
+	return printable(name)
+}
+
+// quote is text as one word of a shell.
+func quote(text string) string {
+	if !strings.ContainsAny(text, " '\"\\$`&|;<>()*?[]#~!{}\t\n") {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -11,16 +11,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os/exec"
-	"runtime"
 	"strconv"
 	"time"
 
 	"github.com/hashicorp/vault/api"
 )
-
-// oidcPatience is how long the server remembers a login by browser.
-const oidcPatience = 5 * time.Minute
 
 // oidcLogin is a login by browser: the provider sends the browser back to a
 // listener on this machine, which only takes the answer to the question asked.
@@ -140,26 +135,6 @@ func (f *oidcLogin) open(ctx context.Context, c *call, where string, byHand bool
 		return
 	}
 	openBrowser(ctx, c, "Log in at your identity provider within five minutes.", where)
-}
-
-// openBrowser prints why the page is needed, and opens it.
-func openBrowser(ctx context.Context, c *call, why, page string) {
-	fmt.Fprintf(c.Stderr, "%s Opening a browser at:\n\n    %s\n\n", why, page)
-	if err := browse(ctx, page); err != nil {
-		fmt.Fprintf(c.Stderr, "Could not start a browser (%s). Open the link above yourself; this command keeps waiting.\n", err)
-	}
-}
-
-// browse opens a web page in the user's browser. It is an argument of a program,
-// never of a shell, and begins with http.
-func browse(ctx context.Context, page string) error {
-	switch runtime.GOOS {
-	case "darwin":
-		return exec.CommandContext(ctx, "open", page).Run()
-	case "windows":
-		return exec.CommandContext(ctx, "rundll32", "url.dll,FileProtocolHandler", page).Run()
-	}
-	return exec.CommandContext(ctx, "xdg-open", page).Run()
 }
 
 // await serves the browser until it brings the answer.

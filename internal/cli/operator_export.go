@@ -53,14 +53,6 @@ sudo on sys/storage/export.`,
 	}
 }
 
-// prepareToStream sets client up for a transfer that can take any time, and can be neither repeated nor wrapped.
-// It does not clone the client, because a clone takes settings from the environment again.
-func prepareToStream(client *api.Client) {
-	client.SetClientTimeout(0)
-	client.SetMaxRetries(0)
-	client.SetWrappingLookupFunc(func(_, _ string) string { return "" })
-}
-
 func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
 	prepareToStream(client)
 

@@ -12,10 +12,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os/signal"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/hashicorp/vault/api"
 
@@ -129,14 +127,6 @@ func importCommand() *command {
 			}
 		},
 	}
-}
-
-// cancelOnHangup catches SIGHUP, so that temporary files are removed if the terminal closes.
-func cancelOnHangup(ctx context.Context) (_ context.Context, stop func()) {
-	if signal.Ignored(syscall.SIGHUP) { // under nohup
-		return ctx, func() {}
-	}
-	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
 // importFromFile imports the snapshot, data directory or export that the argument names.

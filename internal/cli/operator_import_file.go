@@ -125,25 +125,6 @@ func (f *importFile) Close() error {
 	return f.closer.Close()
 }
 
-// oneShotReader is an io.ReadSeeker for a stream that can be read only once.
-type oneShotReader struct {
-	source  io.Reader
-	started bool
-}
-
-func (p *oneShotReader) Read(b []byte) (int, error) {
-	p.started = true
-	return p.source.Read(b)
-}
-
-// Seek does nothing before the first Read, and fails after it.
-func (p *oneShotReader) Seek(int64, int) (int64, error) {
-	if p.started {
-		return 0, errors.New("stdin cannot be read twice: pass a file instead")
-	}
-	return 0, nil
-}
-
 type ageReader struct {
 	source     io.ReadSeeker
 	identities []age.Identity

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 func TestDryRunExitsAsTheImportWould(t *testing.T) {
@@ -106,6 +106,10 @@ func TestCopyKeepsTheServersCredentialsApart(t *testing.T) {
 	t.Setenv("VAULT_SKIP_VERIFY", "true")
 	impostor := httptest.NewTLSServer(http.NotFoundHandler())
 	defer impostor.Close()
-	ca := startTLSDevServer(t, freeport.Addr(t)).ca
+	dir := t.TempDir()
+	if err := cluster.WriteCertificate(dir, "old"); err != nil {
+		t.Fatal(err)
+	}
+	ca := filepath.Join(dir, "tls.crt")
 	l.expect(2, "operator import -once -from="+impostor.URL+" -from-ca-cert="+ca, "failed to verify certificate")
 }

@@ -56,19 +56,6 @@ func TestUnwrappedKeyAsCloudsPrintIt(t *testing.T) {
 	}
 }
 
-func TestPipedKeyFormats(t *testing.T) {
-	for _, text := range []string{"a\nb\n", `{"unseal_keys_b64":["a","b"],"recovery_keys_b64":["c"]}`, `{"unseal_keys_b64":[],"recovery_keys_b64":["a","b"]}`, `{"keys_base64":["a","b"]}`} {
-		if got, err := parsePipedKeys(text); err != nil || strings.Join(got, ",") != "a,b" {
-			t.Errorf("%s gives %s, %v", text, got, err)
-		}
-	}
-	for _, text := range []string{`{"unseal_keys_b64":["a","b"],}`, "// keys\n{}", `{"root_token":"a"}`} {
-		if _, err := parsePipedKeys(text); err == nil || !strings.Contains(err.Error(), "JSON on stdin") {
-			t.Errorf("%s gives %v", text, err)
-		}
-	}
-}
-
 func TestDirectoriesThatMayBeStaleWarn(t *testing.T) {
 	one, three := make([]vaultstorage.Server, 1), make([]vaultstorage.Server, 3)
 	for _, c := range []struct {

@@ -10,14 +10,6 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// connectionVariables say how to reach VAULT_ADDR's server. The old server has its own, which oldServerVariable names.
-func connectionVariables() []string {
-	return []string{
-		api.EnvVaultCACert, api.EnvVaultCACertBytes, api.EnvVaultCAPath, api.EnvVaultClientCert, api.EnvVaultClientKey,
-		api.EnvVaultHeaders, api.EnvHTTPProxy, api.EnvVaultProxyAddr, api.EnvVaultSkipVerify, api.EnvVaultTLSServerName,
-	}
-}
-
 func oldServerVariable(name string) string { return strings.Replace(name, "VAULT_", "VAULT_FROM_", 1) }
 
 // isExported reports whether the ordinary variables describe the old server, as when -context selects the new one.

@@ -1,19 +1,13 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/base64"
 	"flag"
 	"fmt"
-	"net/http"
-	"os"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/usertext"
 )
 
 func operatorInitCommand() *command {
@@ -140,37 +134,6 @@ type initResult struct {
 	KeysAlsoUnseal    bool     `json:"keys_also_unseal,omitempty"`
 }
 
-// initRequest is the body of sys/init, with the field that the client library lacks.
-type initRequest struct {
-	api.InitRequest
-	Force bool `json:"force,omitempty"`
-}
-
-// initResponse is the response of sys/init, with the field that the client library lacks.
-type initResponse struct {
-	api.InitResponse
-	KeysAlsoUnseal bool `json:"keys_also_unseal"`
-}
-
-func postInit(ctx context.Context, client *api.Client, request *initRequest) (out initResponse, err error) {
-	req := client.NewRequest(http.MethodPut, "/v1/sys/init")
-	if err := req.SetJSONBody(request); err != nil {
-		return out, err
-	}
-	if timeout := client.ClientTimeout(); timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
-	}
-	//lint:ignore SA1019 WriteRaw cancels the request before its body is read, which could lose the keys
-	resp, err := client.RawRequestWithContext(ctx, req)
-	if err != nil {
-		return out, err
-	}
-	defer resp.Body.Close()
-	return out, resp.DecodeJSON(&out)
-}
-
 func initializeServer(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
 	ctx, release := c.shield(ctx)
 	defer release()
@@ -268,38 +231,4 @@ func encryptedNote(request *initRequest) string {
 		return ""
 	}
 	return "\n\nPGP protects " + strings.Join(what, " and ") + ". To decrypt a value, the owner of the matching PGP key runs:\n\n    " + decryptCommand
-}
-
-func pgpKeys(files []string) ([]string, error) {
-	var keys []string
-	for _, file := range files {
-		key, err := pgpKey(file)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, key)
-	}
-	return keys, nil
-}
-
-// pgpKey reads a PGP public key as the API takes it: base64 of the binary form. A file may hold that, or the
-// binary form itself; an armoured key is sent on for the server to judge.
-func pgpKey(file string) (string, error) {
-	if strings.HasPrefix(file, "keybase:") {
-		return "", usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and pass the file name", file)
-	}
-	content, err := os.ReadFile(strings.TrimPrefix(file, "@"))
-	if err != nil {
-		return "", usagef("Error reading PGP key: %w", err)
-	}
-	if len(bytes.TrimSpace(content)) == 0 {
-		return "", usagef("Error reading PGP key: %s is empty", file)
-	}
-	if text, err := usertext.Decode(content); err == nil { // else it is the binary form, or has a comment in another encoding
-		content = []byte(strings.TrimSpace(usertext.Lines(text)))
-		if _, err := base64.StdEncoding.DecodeString(string(content)); err == nil {
-			return string(content), nil
-		}
-	}
-	return base64.StdEncoding.EncodeToString(content), nil
 }

@@ -1,35 +1,9 @@
 package cli
 
 import (
-	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
-
-	"github.com/hashicorp/vault/api"
 )
-
-// clientOf returns a client of a server that has only the given responses, by path.
-func clientOf(t *testing.T, responses map[string]string) *api.Client {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, exists := responses[strings.TrimPrefix(r.URL.Path, "/v1/")]
-		if !exists {
-			body = `{"errors":["unsupported path"]}`
-			w.WriteHeader(http.StatusNotFound)
-		} else if strings.HasPrefix(body, `{"errors"`) {
-			w.WriteHeader(http.StatusServiceUnavailable)
-		}
-		fmt.Fprint(w, body)
-	}))
-	t.Cleanup(server.Close)
-
-	client, err := api.NewClient(&api.Config{Address: server.URL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return client
-}
 
 func TestCheckKitSaysWhatItDidNotTest(t *testing.T) {
 	const password = "# " + passwordLabel + " secret\n"

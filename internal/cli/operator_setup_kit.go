@@ -22,16 +22,6 @@ type recoveryKit struct {
 	kitKeys
 }
 
-// kitKeys are known only to the run that created them.
-type kitKeys struct {
-	Shares   []string `json:"shares"`
-	Password string   `json:"password"`
-
-	otherThreshold bool // the shares come from a kit that does not say "any three"
-
-	earlierShares []string // of the kit's lists before that of Shares
-}
-
 func readKitHeader(dir string) (string, error) {
 	header, err := os.ReadFile(filepath.Join(dir, "config", "recovery-kit.yaml"))
 	if err != nil {

@@ -4,17 +4,14 @@ import (
 	"cmp"
 	"context"
 	"flag"
-	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -97,25 +94,6 @@ func saveToPipe(name string, fill func(*os.File) error) error {
 		return usagef("Error saving the snapshot: %w", err)
 	}
 	return nil
-}
-
-// saveFile replaces the named file with what fill writes. If that fails, the earlier file is kept. what names the content in errors.
-func saveFile(name, what string, fill func(*os.File) error) error {
-	if target, err := filepath.EvalSymlinks(name); err == nil {
-		name = target // the file is replaced, not the link to it
-	}
-	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
-		return usagef("Error saving the %s: %s is not a regular file", what, name)
-	}
-	var fillErr error // already has its message and exit code
-	err := atomicfile.WriteFunc(name, 0o600, func(file *os.File) error {
-		fillErr = fill(file)
-		return fillErr
-	})
-	if err != nil && fillErr == nil {
-		return usagef("Error saving the %s: %w", what, err)
-	}
-	return err
 }
 
 const foreignSnapshotAdvice = `This snapshot was taken by Vault or OpenBao. To check the snapshot, run "vault operator import -dry-run" against a new cluster`
@@ -232,16 +210,4 @@ func (i *inspection) table(details bool) string {
 	}
 	rows = append(rows, row("----", "----", "----"), row("Total", i.TotalCount, byteSize(i.TotalSize)))
 	return text + "\n\n" + table(rows)
-}
-
-// byteSize is n bytes for people: "236 B", "26.1 KB".
-func byteSize(n int64) string {
-	if n < 1024 {
-		return fmt.Sprintf("%d B", n)
-	}
-	value, units := float64(n)/1024, []string{"KB", "MB", "GB", "TB"}
-	for value >= 1024 && len(units) > 1 {
-		value, units = value/1024, units[1:]
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", value), ".0") + " " + units[0]
 }

@@ -8,8 +8,6 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-const snapshotAutoPath = "sys/storage/raft/snapshot-auto/"
-
 // backupResult is one entry in the JSON output of `operator raft snapshot backup`.
 type backupResult struct {
 	Name  string `json:"name"`

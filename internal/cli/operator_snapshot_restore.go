@@ -6,10 +6,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -224,44 +222,4 @@ func uploadError(err error, complete bool) error {
 		advice = "\n\nThe server did not get the whole snapshot, so nothing was changed."
 	}
 	return apiError("Error installing the snapshot", fmt.Errorf("%w%s", err, advice))
-}
-
-// uploadBody reports upload progress. It implements Seek, or the client library would buffer the whole body in memory.
-type uploadBody struct {
-	from     io.ReadSeeker
-	progress *transferProgress
-	complete atomic.Bool
-	head     atomic.Pointer[[]byte]
-}
-
-// recordHead keeps enough of the snapshot to read its metadata.
-func (u *uploadBody) recordHead(p []byte) {
-	const enough = 64 << 10
-
-	var head []byte
-	if stored := u.head.Load(); stored != nil {
-		head = *stored
-	}
-	if len(head) < enough {
-		u.head.Store(new(append(head, p...)))
-	}
-}
-
-func (u *uploadBody) Read(p []byte) (int, error) {
-	n, err := u.from.Read(p)
-	u.recordHead(p[:n])
-	_, _ = u.progress.Write(p[:n])
-	if err == io.EOF {
-		u.complete.Store(true)
-		u.progress.finish(", waiting for the server")
-	}
-	return n, err
-}
-
-// Seek ignores its arguments and rewinds to the start.
-func (u *uploadBody) Seek(int64, int) (int64, error) {
-	u.complete.Store(false)
-	u.head.Store(nil)
-	u.progress.restart()
-	return u.from.Seek(0, io.SeekStart)
 }

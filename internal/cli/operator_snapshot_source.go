@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"strconv"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
@@ -126,12 +125,4 @@ func unnamedTempFile() (*os.File, error) {
 		return nil, usagef("The snapshot needs a temporary file: set TMPDIR to a writable directory: %w", err)
 	}
 	return file, nil
-}
-
-// printable quotes untrusted text, such as an object name, if it has characters that a terminal would interpret.
-func printable(text string) string {
-	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
-		return strconv.Quote(text)
-	}
-	return text
 }

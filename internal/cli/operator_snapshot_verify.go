@@ -415,14 +415,6 @@ func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
 	return rows
 }
 
-// countOf returns "1 secret" or "2 secrets".
-func countOf(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
 // declareLocalFormat declares -format for a command that needs no server. The returned function applies the flag.
 func declareLocalFormat(f *flag.FlagSet) func(*call) error {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")

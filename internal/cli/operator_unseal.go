@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"flag"
-	"strings"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -56,15 +55,4 @@ func announceRestore(ctx context.Context, c *call, client *api.Client) {
 	if status, err := fetchStatus(ctx, client); err == nil && status.Restore != nil && status.Progress == 0 {
 		c.warnings(status.Warnings)
 	}
-}
-
-// secretArg is argument n, or, when it is missing or "-", what is typed or piped.
-func (c *call) secretArg(ctx context.Context, n int, what string) (string, error) {
-	if len(c.args) > n {
-		if c.args[n] == "-" {
-			return c.pipedSecret(ctx, what)
-		}
-		return strings.TrimSpace(c.args[n]), nil
-	}
-	return c.secretInput(ctx, what)
 }

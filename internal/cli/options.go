@@ -338,3 +338,11 @@ func mayRetry(ctx context.Context, resp *http.Response, err error) (bool, error)
 	}
 	return api.DefaultRetryPolicy(ctx, resp, err)
 }
+
+// connectionVariables say how to reach VAULT_ADDR's server. The old server has its own, which oldServerVariable names.
+func connectionVariables() []string {
+	return []string{
+		api.EnvVaultCACert, api.EnvVaultCACertBytes, api.EnvVaultCAPath, api.EnvVaultClientCert, api.EnvVaultClientKey,
+		api.EnvVaultHeaders, api.EnvHTTPProxy, api.EnvVaultProxyAddr, api.EnvVaultSkipVerify, api.EnvVaultTLSServerName,
+	}
+}

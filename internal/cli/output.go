@@ -42,13 +42,6 @@ func table(rows []string) string {
 	return columns(slices.Insert(slices.Clone(rows), 1, strings.Join(heads, cellDelimiter)))
 }
 
-// heading centres title over width columns, as Vault does over the parts of a KV secret.
-func heading(title string, width int) string {
-	pad := max(1, (width-len(title)-2+1)/2)
-	rule := strings.Repeat("=", pad)
-	return rule + " " + title + " " + rule
-}
-
 // screen writes what a command answers, in the form that its flags ask for.
 type screen struct {
 	IO

@@ -2,10 +2,12 @@ package cli
 
 import (
 	"encoding/json"
+	"flag"
 	"io"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -169,22 +171,16 @@ func TestListAndPairsFlags(t *testing.T) {
 	}
 }
 
-func FuzzFlags(f *testing.F) {
-	f.Add("a=b", "-version=2")
-	f.Add("-mount", "x")
-	f.Add("--", "-")
-	f.Fuzz(func(t *testing.T, first, second string) {
-		// Whatever stands on the command line, reading it must not panic. This command takes no arguments.
-		term := newTerminal(t, nil)
-		term.env["VAULT_ADDR"] = "http://127.0.0.1:0"
-		if got := term.run("version", "x", first, second); got.code != exitUsage {
-			t.Errorf("code %d for version x %q %q", got.code, first, second)
-		}
-		var p pairs
-		if key, _, _ := strings.Cut(first, "="); p.Set(first) == nil && key == "" {
-			t.Errorf("pairs took %q", first)
-		}
-		_ = lateFlags(testFlags(), []string{first, second})
-		_ = wrap(first+" "+second, 20)
-	})
+func TestLateFlags(t *testing.T) {
+	got := lateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
+	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
+		t.Errorf("late flags %q, want %q", got, want)
+	}
+}
+
+func testFlags() *flag.FlagSet {
+	f := flag.NewFlagSet("test", flag.ContinueOnError)
+	f.String("field", "", "")
+	f.Bool("detailed", false, "")
+	return f
 }

@@ -3,33 +3,13 @@ package cli
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/strongroom/strongroom/internal/accessreport"
 )
 
 // reportLines is a report on access.
 type reportLines struct{ textLines }
-
-// textLines collects the lines of a report.
-type textLines []string
-
-// add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
-func (l *textLines) add(format string, args ...any) {
-	var line strings.Builder
-	for _, r := range fmt.Sprintf(format, args...) {
-		if unicode.IsPrint(r) {
-			line.WriteRune(r)
-		} else {
-			line.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		}
-	}
-	*l = append(*l, line.String())
-}
-
-func (l textLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
 
 // addHolder appends a blank line, the holder's name, and its subjects.
 func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {

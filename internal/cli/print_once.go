@@ -5,17 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/signal"
-	"syscall"
 )
-
-// catchSignals keeps a closed pipe, a hangup and repeated interrupts from killing the process, until it exits.
-// An interrupt only cancels the returned context.
-func catchSignals(ctx context.Context) context.Context {
-	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP, os.Interrupt, syscall.SIGTERM) // also removes main's handler, which exits
-	ctx, _ = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	return ctx
-}
 
 // shield returns the context for a request whose response has the only copy of new keys.
 // Only the client's timeout stops that request, unless the command is already interrupted.

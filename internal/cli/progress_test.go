@@ -85,8 +85,8 @@ func TestStatusLine(t *testing.T) {
 				return func(_ context.Context, c *call) error { tc.body(c); return nil }
 			}}
 			long.status = statusEarly
-			if like := map[string]*command{"scan": scanCommand(), "slow scan": scanCommand(), "download": snapshotInspectCommand(), "save": snapshotSaveCommand()}[name]; like != nil {
-				long.status = like.status
+			if mode, ok := map[string]statusMode{"scan": statusLate, "slow scan": statusLate, "download": statusLate, "save": statusAlways}[name]; ok {
+				long.status = mode
 			}
 			if long.run(t.Context(), sys, "vault long", strings.Fields(tc.args)); screen.String() != tc.want {
 				t.Errorf("%s: got %q, want %q", name, screen.String(), tc.want)

@@ -64,3 +64,14 @@ func (c *call) pipedSecret(ctx context.Context, what string) (string, error) {
 	}
 	return secret, nil
 }
+
+// secretArg is argument n, or, when it is missing or "-", what is typed or piped.
+func (c *call) secretArg(ctx context.Context, n int, what string) (string, error) {
+	if len(c.args) > n {
+		if c.args[n] == "-" {
+			return c.pipedSecret(ctx, what)
+		}
+		return strings.TrimSpace(c.args[n]), nil
+	}
+	return c.secretInput(ctx, what)
+}

@@ -258,25 +258,3 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 	}
 	return strings.Join(texts, "\n")
 }
-
-// snapshotID is the -snapshot-id flag of a read command. Empty selects the live data.
-type snapshotID string
-
-func (id *snapshotID) registerFlags(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "",
-		"Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
-}
-
-// addTo adds the snapshot's ID to query, which may be nil.
-func (id snapshotID) addTo(query map[string][]string, c *call, path string) map[string][]string {
-	if id == "" {
-		return query
-	}
-
-	alsoNeeds(c, path, "recover")
-	if query == nil {
-		query = map[string][]string{}
-	}
-	query["read_snapshot_id"] = append(query["read_snapshot_id"], string(id))
-	return query
-}

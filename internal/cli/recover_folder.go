@@ -46,11 +46,6 @@ func (r folderReport) add(c *call, line recoveredPath) {
 	}
 }
 
-func (t kvTarget) child(name string) kvTarget {
-	t.key = strings.TrimPrefix(t.key+"/"+name, "/")
-	return t
-}
-
 // adviseRecursive adds -recursive to the error of a rejected recovery, if source is a folder in the loaded snapshot.
 func (o *recoverOptions) adviseRecursive(ctx context.Context, c *call, client *api.Client, source kvTarget, err error) error {
 	if o.recursive || !isStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed) {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -382,13 +381,6 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 		}
 	}
 	return changes
-}
-
-// sameJSON ignores encoding errors, because both values were decoded from JSON.
-func sameJSON(a, b any) bool {
-	x, _ := json.Marshal(a)
-	y, _ := json.Marshal(b)
-	return subtle.ConstantTimeCompare(x, y) == 1
 }
 
 func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[string][]string) (map[string]any, error) {

@@ -2,20 +2,12 @@ package cli
 
 import (
 	"context"
-	"flag"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
-
-func testFlags() *flag.FlagSet {
-	f := flag.NewFlagSet("test", flag.ContinueOnError)
-	f.String("field", "", "")
-	f.Bool("detailed", false, "")
-	return f
-}
 
 func TestCommandLine(t *testing.T) {
 	server := serve(t, map[string]answer{"GET secret/x": ok(`{"data":{"a":"1"}}`)})
@@ -119,13 +111,6 @@ func TestEveryCommandHasHelp(t *testing.T) {
 		}
 	}
 	visit(Commands(Build{}), nil)
-}
-
-func TestLateFlags(t *testing.T) {
-	got := lateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
-	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
-		t.Errorf("late flags %q, want %q", got, want)
-	}
 }
 
 func TestColours(t *testing.T) {
@@ -234,4 +219,37 @@ func TestHints(t *testing.T) {
 func hintNames(stderr string, names ...string) bool {
 	at := strings.LastIndex(stderr, "\n\n")
 	return at >= 0 && !slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(stderr[at:], name) })
+}
+
+// TestStatusLine shows what each mode does.
+func TestStatusModes(t *testing.T) {
+	for line, want := range map[string]statusMode{
+		"scan":                           statusLate,
+		"operator raft snapshot inspect": statusLate,
+		"operator raft snapshot save":    statusAlways,
+	} {
+		if found, _, _ := Commands(Build{}).find(strings.Fields(line)); found.activity == "" || found.status != want {
+			t.Errorf("%s has the activity %q and the mode %d, want %d", line, found.activity, found.status, want)
+		}
+	}
+}
+
+func FuzzFlags(f *testing.F) {
+	f.Add("a=b", "-version=2")
+	f.Add("-mount", "x")
+	f.Add("--", "-")
+	f.Fuzz(func(t *testing.T, first, second string) {
+		// Whatever stands on the command line, reading it must not panic. This command takes no arguments.
+		term := newTerminal(t, nil)
+		term.env["VAULT_ADDR"] = "http://127.0.0.1:0"
+		if got := term.run("version", "x", first, second); got.code != exitUsage {
+			t.Errorf("code %d for version x %q %q", got.code, first, second)
+		}
+		var p pairs
+		if key, _, _ := strings.Cut(first, "="); p.Set(first) == nil && key == "" {
+			t.Errorf("pairs took %q", first)
+		}
+		_ = lateFlags(testFlags(), []string{first, second})
+		_ = wrap(first+" "+second, 20)
+	})
 }

@@ -54,32 +54,6 @@ func serveTLS(t *testing.T) tlsRecorder {
 	}
 }
 
-// takeRequests returns the requests since the last call, without repetitions.
-func (f *fakeServer) takeRequests() []string {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-
-	var requests []string
-	for _, r := range f.seen {
-		header := r.header.Clone()
-		header.Del("Content-Type") // has a random boundary
-		requests = append(requests, fmt.Sprint(r.line, header))
-	}
-	f.seen = nil
-	slices.Sort(requests)
-	return slices.Compact(requests)
-}
-
-// export sets variables for the CLI and for the client library, which reads the process's environment.
-func (l laptop) export(t *testing.T, variables map[string]string) laptop {
-	shell := laptop{l.with().terminal, t}
-	for name, value := range variables {
-		t.Setenv(name, value)
-		shell.env[name] = value
-	}
-	return shell
-}
-
 // firstServerVariables has a value for each variable that must not reach a second server.
 func firstServerVariables(first, proxy string, files tlsRecorder) map[string]string {
 	ca, _ := os.ReadFile(files.ca)

@@ -232,3 +232,47 @@ func cleanPath(name string) string {
 
 // mountPath is the path of a mount as Vault prints it: one slash at the end.
 func mountPath(path string) string { return cleanPath(path) + "/" }
+
+// mfaFields returns the output fields for a login that is waiting for MFA.
+func mfaFields(requirement *api.MFARequirement) []namedField {
+	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
+	for _, name := range sortedKeys(requirement.MFAConstraints) {
+		for _, m := range requirement.MFAConstraints[name].Any {
+			prefix := "mfa_constraint_" + name + "_" + m.Type + "_"
+			fields = append(fields, field(prefix+"id", m.ID), field(prefix+"uses_passcode", m.UsesPasscode))
+			if m.Name != "" {
+				fields = append(fields, field(prefix+"name", m.Name))
+			}
+		}
+	}
+	return fields
+}
+
+// printWritten prints the answer to a write, which is often nothing but success.
+func printWritten(c *call, secret *api.Secret, path string) error {
+	if secret == nil {
+		if c.options.field != "" {
+			return usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.options.field)
+		}
+		c.success("Data written to: %s", c.outName(path))
+		return nil
+	}
+	if secret.Auth == nil && secret.WrapInfo == nil && len(secret.Data) == 0 && c.isTable() && c.options.field == "" {
+		c.success("Data written to: %s", c.outName(path))
+		c.warnings(secret.Warnings)
+		return nil
+	}
+	return c.printSecret(secret)
+}
+
+// printDeleted prints the answer to a delete.
+func printDeleted(c *call, secret *api.Secret, path string) error {
+	if secret != nil && (len(secret.Data) > 0 || secret.WrapInfo != nil || !c.isTable()) {
+		return c.printSecret(secret)
+	}
+	c.success("Data deleted (if it existed) at: %s", c.outName(path))
+	if secret != nil {
+		c.warnings(secret.Warnings)
+	}
+	return nil
+}

@@ -211,15 +211,6 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	return err
 }
 
-// stringField returns a field of a response as a string, or "" if the field is missing.
-func stringField(secret *api.Secret, name string) string {
-	if value, ok := secret.Data[name].(interface{ String() string }); ok {
-		return value.String()
-	}
-	text, _ := secret.Data[name].(string)
-	return text
-}
-
 // runSSH runs program attached to the terminal, and passes on its exit code.
 func runSSH(ctx context.Context, c *call, environment []string, program string, args []string) error {
 	cmd := exec.CommandContext(ctx, program, args...)

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/internal/health"
 )
 
 func statusCommand() *command {
@@ -43,19 +41,6 @@ unhealthy seal does not change the exit code.`,
 	}
 }
 
-// fetchStatus is the answer of sys/seal-status, with what the stock client does not know.
-func fetchStatus(ctx context.Context, client *api.Client) (*sealStatus, error) {
-	resp, err := client.Logical().ReadRawWithContext(ctx, "sys/seal-status")
-	if resp != nil {
-		defer resp.Body.Close()
-	}
-	if err != nil {
-		return nil, err
-	}
-	status := &sealStatus{}
-	return status, resp.DecodeJSON(status)
-}
-
 // statusError is an API error with exit code 1, since 2 means sealed here.
 func statusError(attempt string, err error) error {
 	if isInterceptedRequest(err) {
@@ -66,43 +51,6 @@ func statusError(attempt string, err error) error {
 		return usagef("%w", err)
 	}
 	return usagef("%s: %w", attempt, err)
-}
-
-// sealStatus is the answer of `status`: that of sys/seal-status and of sys/leader in one.
-type sealStatus struct {
-	api.SealStatusResponse
-	Strongroom           string         `json:"strongroom_version,omitempty"`
-	Trial                bool           `json:"trial,omitempty"`
-	VaultData            string         `json:"vault_data,omitempty"`
-	Restore              *restoreStatus `json:"restore,omitempty"`
-	SharesUnseal         *bool          `json:"shares_unseal,omitempty"`
-	Seals                []sealHealth   `json:"seals,omitempty"`
-	Fault                *health.Fault  `json:"fault,omitempty"`
-	Unavailable          bool           `json:"unavailable,omitempty"`
-	HAEnabled            bool           `json:"ha_enabled"`
-	IsSelf               bool           `json:"is_self,omitempty"`
-	ActiveTime           time.Time      `json:"active_time"`
-	LeaderAddress        string         `json:"leader_address,omitempty"`
-	LeaderClusterAddress string         `json:"leader_cluster_address,omitempty"`
-	RaftCommittedIndex   uint64         `json:"raft_committed_index,omitempty"`
-	RaftAppliedIndex     uint64         `json:"raft_applied_index,omitempty"`
-	PerfStandby          bool           `json:"performance_standby,omitempty"`
-	LastWAL              uint64         `json:"last_wal,omitempty"`
-}
-
-// restoreWaiting is the state of a server whose restore block has not restored a snapshot yet.
-const restoreWaiting = "waiting"
-
-// restoreStatus is how far the restore of an empty server is.
-type restoreStatus struct {
-	State    string `json:"state"`
-	Snapshot *struct {
-		ID          string    `json:"id"`
-		Created     time.Time `json:"created"`
-		ClusterID   string    `json:"cluster_id"`
-		ClusterName string    `json:"cluster_name"`
-		Source      string    `json:"source"`
-	} `json:"snapshot,omitempty"`
 }
 
 func restoreRows(r *restoreStatus) []string {

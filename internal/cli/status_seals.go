@@ -6,20 +6,6 @@ import (
 	"slices"
 )
 
-// sealHealth is one seal in Strongroom's response to sys/seal-status.
-type sealHealth struct {
-	Name           string `json:"name"`
-	Type           string `json:"type"`
-	Configured     bool   `json:"configured"`
-	Disabled       bool   `json:"disabled"`
-	Enrolled       bool   `json:"enrolled"`
-	Healthy        bool   `json:"healthy"`
-	UnhealthySince string `json:"unhealthy_since,omitempty"`
-	LastCheck      string `json:"last_check,omitempty"`
-	Problem        string `json:"problem,omitempty"`
-	Pending        string `json:"pending,omitempty"`
-}
-
 // showsSeals reports whether to list the seals. With one healthy seal, the output must match Vault's, because scripts parse it.
 func showsSeals(s *sealStatus) bool {
 	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h sealHealth) bool {

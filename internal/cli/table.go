@@ -27,7 +27,3 @@ func under(heading string, section ...*command) []*command {
 	section[0].heading = heading
 	return section
 }
-
-// absent is a command of Vault's that a later release brings: it is named, so that a script that uses it
-// learns why it failed.
-func absent(name string) *command { return &command{name: name, absent: true} }

@@ -1,7 +1,0 @@
-package cli
-
-// Seal types, as the API names them.
-const (
-	shamirSeal = "shamir"
-	multiSeal  = "multiseal"
-)

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// countOf returns "1 secret" or "2 secrets".
+func countOf(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// byteSize is n bytes for people: "236 B", "26.1 KB".
+func byteSize(n int64) string {
+	if n < 1024 {
+		return fmt.Sprintf("%d B", n)
+	}
+	value, units := float64(n)/1024, []string{"KB", "MB", "GB", "TB"}
+	for value >= 1024 && len(units) > 1 {
+		value, units = value/1024, units[1:]
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", value), ".0") + " " + units[0]
+}
+
+// textLines collects the lines of a report.
+type textLines []string
+
+// add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
+func (l *textLines) add(format string, args ...any) {
+	var line strings.Builder
+	for _, r := range fmt.Sprintf(format, args...) {
+		if unicode.IsPrint(r) {
+			line.WriteRune(r)
+		} else {
+			line.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	*l = append(*l, line.String())
+}
+
+func (l textLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
+
+func prefixed(prefix string, texts []string) []string {
+	all := make([]string, 0, len(texts))
+	for _, text := range texts {
+		all = append(all, prefix+text)
+	}
+	return all
+}
