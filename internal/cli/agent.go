@@ -15,44 +15,44 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// agentCommand is listed only for its help, like serverCommand. Its subcommand generate-config is an ordinary client command.
-func agentCommand() *command {
-	return &command{
-		name: "agent", synopsis: "Run an agent that supplies secrets to files and processes", program: true,
-		sub: []*command{generateConfigCommand()},
+// AgentCommand is listed only for its help, like serverCommand. Its subcommand generate-config is an ordinary client command.
+func AgentCommand() *Command {
+	return &Command{
+		Name: "agent", Synopsis: "Run an agent that supplies secrets to files and processes", Program: true,
+		Sub: []*Command{generateConfigCommand()},
 	}
 }
 
-func generateConfigCommand() *command {
-	return &command{
-		name: "generate-config", synopsis: "Generate an agent configuration", activity: "Reading secrets",
-		usage: "-type=env-template [options] [FILE]", max: 1, output: plain,
-		help: `
+func generateConfigCommand() *Command {
+	return &Command{
+		Name: "generate-config", Synopsis: "Generate an agent configuration", Activity: "Reading secrets",
+		Usage: "-type=env-template [options] [FILE]", Max: 1, Output: Plain,
+		Help: `
 Generates an agent configuration that runs a program with secrets as environment variables. -path selects the
 secrets, and each of their keys becomes one variable. The configuration logs in with your current token, so it is
 suitable only for testing.
 
     $ {cmd} -type=env-template -exec="./app --port=80" -path=secret/app -path="secret/team/*" agent.hcl`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var kind, program string
-			var paths values
+			var paths Values
 			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
 			f.StringVar(&program, "exec", "env", "The `command` to run. It receives the secrets as environment variables.")
 			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				if kind != "env-template" {
-					return usagef("-type=env-template is required: it is the only supported type")
+					return Usagef("-type=env-template is required: it is the only supported type")
 				}
 				if len(paths) == 0 {
-					return usagef("No secret was given: add a path, such as -path=secret/app")
+					return Usagef("No secret was given: add a path, such as -path=secret/app")
 				}
-				if s := c.options.selection; s.name != "" || s.withheld != "" {
-					return usagef("The agent would send ~/.vault-token to a context's server. " +
+				if s := c.Options.Selection; s.Name != "" || s.Withheld != "" {
+					return Usagef("The agent would send ~/.vault-token to a context's server. " +
 						"Set VAULT_CONTEXT=none and VAULT_ADDR, log in, and repeat this command")
 				}
 
-				g := &generator{call: c, client: client, pathByVariable: map[string]string{}}
+				g := &generator{Call: c, client: client, pathByVariable: map[string]string{}}
 				for _, path := range paths {
 					if err := g.add(ctx, path); err != nil {
 						return err
@@ -60,17 +60,17 @@ suitable only for testing.
 				}
 
 				file := "agent.hcl"
-				if len(c.args) > 0 {
-					file = c.args[0]
+				if len(c.Args) > 0 {
+					file = c.Args[0]
 				}
 				return g.write(file, strings.Fields(program))
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 type generator struct {
-	*call
+	*Call
 	client         *api.Client
 	pathByVariable map[string]string // the path that each variable comes from
 	blocks         strings.Builder
@@ -79,23 +79,23 @@ type generator struct {
 // add adds a variable for each key of a secret. A path that ends in /* selects all secrets below it.
 func (g *generator) add(ctx context.Context, path string) error {
 	folder, recursive := strings.CutSuffix(path, "/*")
-	target, err := resolveKV(ctx, g.call, g.client, "", folder)
+	target, err := ResolveKV(ctx, g.Call, g.client, "", folder)
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return APIError("Error reading "+path, err)
 	}
 	if !recursive {
 		return g.addSecret(ctx, target)
 	}
 
-	listed, err := g.client.Logical().ListWithContext(ctx, target.path("metadata"))
+	listed, err := g.client.Logical().ListWithContext(ctx, target.Path("metadata"))
 	if err != nil {
-		return apiError("Error listing "+path, err)
+		return APIError("Error listing "+path, err)
 	}
 	if listed == nil {
-		return answerf("No secrets found below %s", folder)
+		return Responsef("No secrets found below %s", folder)
 	}
 
-	for _, name := range texts(listed.Data["keys"]) {
+	for _, name := range Strings(listed.Data["keys"]) {
 		below := folder + "/" + strings.TrimSuffix(name, "/")
 		if strings.HasSuffix(name, "/") {
 			below += "/*"
@@ -112,26 +112,26 @@ var (
 	plainKey       = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-func (g *generator) addSecret(ctx context.Context, target kvTarget) error {
-	path := target.path("data")
+func (g *generator) addSecret(ctx context.Context, target KVTarget) error {
+	path := target.Path("data")
 	secret, err := g.client.Logical().ReadWithContext(ctx, path)
 	if err != nil {
-		return apiError("Error reading "+path, err)
+		return APIError("Error reading "+path, err)
 	}
 	if secret == nil {
-		return answerf("No value found at %s", path)
+		return Responsef("No value found at %s", path)
 	}
 
 	data, dataExpr := secret.Data, ".Data"
-	if target.v2 {
+	if target.V2 {
 		data, _ = secret.Data["data"].(map[string]any)
 		dataExpr = ".Data.data"
 	}
 
-	for _, key := range sortedKeys(data) {
-		name := invalidEnvChar.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
+	for _, key := range SortedKeys(data) {
+		name := invalidEnvChar.ReplaceAllString(strings.ToUpper(filepath.Base(target.Key)+"_"+key), "_")
 		if other, taken := g.pathByVariable[name]; taken {
-			return answerf("%s and %s would both become the variable %s: "+
+			return Responsef("%s and %s would both become the variable %s: "+
 				"pass only one of them, and add the other to the generated configuration by hand", other, path, name)
 		}
 		g.pathByVariable[name] = path
@@ -148,7 +148,7 @@ func (g *generator) addSecret(ctx context.Context, target kvTarget) error {
 
 // write creates the configuration file. It never overwrites an existing one.
 func (g *generator) write(path string, program []string) error {
-	home := g.env("HOME")
+	home := g.Env("HOME")
 	var command []string
 	for _, word := range program {
 		command = append(command, strconv.Quote(word))
@@ -178,24 +178,24 @@ exec {
   restart_on_secret_changes = "always"
   restart_stop_signal       = "SIGTERM"
 }
-`, string(tokenFileIn(home)), g.client.Address(), g.blocks.String(), strings.Join(command, ", "))
+`, string(TokenFileIn(home)), g.client.Address(), g.blocks.String(), strings.Join(command, ", "))
 
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return usagef("%s already exists: choose another file name, or remove the file", path)
+		return Usagef("%s already exists: choose another file name, or remove the file", path)
 	}
 	if err != nil {
-		return usagef("Error writing the configuration: %w", err)
+		return Usagef("Error writing the configuration: %w", err)
 	}
 
 	_, err = f.WriteString(text)
 	closeErr := f.Close()
 	if err := errors.Join(err, closeErr); err != nil {
-		return usagef("Error writing the configuration: %w", err)
+		return Usagef("Error writing the configuration: %w", err)
 	}
 
-	g.println(fmt.Sprintf("Wrote %s. Start the agent with: vault agent -config=%[1]s", path))
-	g.complain(ansiYellow, "This configuration logs in with your own token. "+
+	g.Println(fmt.Sprintf("Wrote %s. Start the agent with: vault agent -config=%[1]s", path))
+	g.Warn("This configuration logs in with your own token. " +
 		"Before you deploy it, replace token_file with a method such as approle or kubernetes.")
 	return nil
 }

@@ -9,112 +9,112 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func auditGroup() *command {
-	return &command{
-		name: "audit", synopsis: "Manage audit devices",
-		help: "An audit device records every request and response, with secrets replaced by hashes.",
-		sub:  []*command{auditDisableCommand(), auditEnableCommand(), auditListCommand(), auditSearchCommand()},
+func AuditGroup() *Command {
+	return &Command{
+		Name: "audit", Synopsis: "Manage audit devices",
+		Help: "An audit device records every request and response, with secrets replaced by hashes.",
+		Sub:  []*Command{auditDisableCommand(), auditEnableCommand(), auditListCommand(), auditSearchCommand()},
 	}
 }
 
-func auditEnableCommand() *command {
-	return &command{
-		name: "enable", synopsis: "Enable an audit device",
-		usage: "[options] TYPE [CONFIG K=V...]", min: 1, max: -1, output: plain,
-		help: `
+func auditEnableCommand() *Command {
+	return &Command{
+		Name: "enable", Synopsis: "Enable an audit device",
+		Usage: "[options] TYPE [CONFIG K=V...]", Min: 1, Max: -1, Output: Plain,
+		Help: `
 Enables an audit device. The default path is the name of the device's type; -path sets a different path.
 By default, the server accepts only file devices that write to stdout or its audit_directories, without log_raw.
 Declare other devices in the server's configuration.
 
     $ {cmd} file file_path=/var/log/strongroom/audit.log`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var path, description string
 			var local bool
 			f.StringVar(&path, "path", "", "Path of the audit device. The default is the name of the device's type.")
 			f.StringVar(&description, "description", "", "Description of the audit device.")
 			f.BoolVar(&local, "local", false, noEffect)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				kind := strings.TrimSpace(c.args[0])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				kind := strings.TrimSpace(c.Args[0])
 				if path == "" {
 					path = kind
 				}
-				options := pairs{}
-				for _, arg := range c.args[1:] {
+				options := Pairs{}
+				for _, arg := range c.Args[1:] {
 					if err := options.Set(arg); err != nil {
-						return usagef("Failed to parse options: %w", err)
+						return Usagef("Failed to parse options: %w", err)
 					}
 				}
-				at := mountPath(path)
-				err := client.Sys().EnableAuditWithOptionsWithContext(ctx, cleanPath(at), &api.EnableAuditOptions{Type: kind, Description: description, Options: options, Local: local})
+				at := MountPath(path)
+				err := client.Sys().EnableAuditWithOptionsWithContext(ctx, CleanPath(at), &api.EnableAuditOptions{Type: kind, Description: description, Options: options, Local: local})
 				if err != nil {
-					return apiError("Error enabling audit device", suggestType(err, kind, auditTypes))
+					return APIError("Error enabling audit device", SuggestType(err, kind, AuditTypes))
 				}
-				c.printf("Success! Enabled the %s audit device at: %s", kind, at)
+				c.Printf("Success! Enabled the %s audit device at: %s", kind, at)
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func auditDisableCommand() *command {
-	return &command{
-		name: "disable", synopsis: "Disable an audit device",
-		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: "Disables the audit device at a path. Its existing logs are not deleted.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			path := mountPath(c.args[0])
-			if err := client.Sys().DisableAuditWithContext(ctx, cleanPath(path)); err != nil {
-				return apiError("Error disabling audit device", err)
+func auditDisableCommand() *Command {
+	return &Command{
+		Name: "disable", Synopsis: "Disable an audit device",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Plain,
+		Help: "Disables the audit device at a path. Its existing logs are not deleted.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			path := MountPath(c.Args[0])
+			if err := client.Sys().DisableAuditWithContext(ctx, CleanPath(path)); err != nil {
+				return APIError("Error disabling audit device", err)
 			}
-			c.printf("Success! No audit device is enabled any more at: %s", c.outName(path))
+			c.Printf("Success! No audit device is enabled any more at: %s", c.OutName(path))
 			return nil
 		}),
 	}
 }
 
-func auditListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List enabled audit devices",
-		usage: "[options]", output: formatted,
-		help: "Lists the enabled audit devices and their paths.",
-		setup: func(f *flag.FlagSet) action {
+func auditListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List enabled audit devices",
+		Usage: "[options]", Output: Formatted,
+		Help: "Lists the enabled audit devices and their paths.",
+		Setup: func(f *flag.FlagSet) Action {
 			var detailed bool
 			f.BoolVar(&detailed, "detailed", false, "Print more details, such as each device's options.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				devices, err := client.Sys().ListAuditWithContext(ctx)
 				if err != nil {
-					return apiError("Error listing audit devices", err)
+					return APIError("Error listing audit devices", err)
 				}
-				if len(devices) == 0 && c.isTable() {
-					c.println("No audit devices are enabled.")
-					return silent(exitAPI)
+				if len(devices) == 0 && c.IsTable() {
+					c.Println("No audit devices are enabled.")
+					return Silent(ExitAPI)
 				}
-				return c.print(devices, func() string { return auditTable(devices, detailed, c.outName) })
-			}).action()
+				return c.Print(devices, func() string { return auditTable(devices, detailed, c.OutName) })
+			}).Action()
 		},
 	}
 }
 
-func auditTable(devices map[string]*api.Audit, detailed bool, format nameFormat) string {
-	rows := []string{row("Path", "Type", "Description")}
+func auditTable(devices map[string]*api.Audit, detailed bool, format NameFormat) string {
+	rows := []string{Row("Path", "Type", "Description")}
 	if detailed {
-		rows = []string{row("Path", "Type", "Description", "Replication", "Options")}
+		rows = []string{Row("Path", "Type", "Description", "Replication", "Options")}
 	}
-	for _, path := range sortedKeys(devices) {
+	for _, path := range SortedKeys(devices) {
 		d := devices[path]
 		if !detailed {
-			rows = append(rows, row(format(path), d.Type, d.Description))
+			rows = append(rows, Row(format(path), d.Type, d.Description))
 			continue
 		}
 		var options []string
-		for _, name := range sortedKeys(d.Options) {
+		for _, name := range SortedKeys(d.Options) {
 			options = append(options, fmt.Sprintf("%s=%s", name, d.Options[name]))
 		}
 		replicated := "replicated"
 		if d.Local {
 			replicated = "local"
 		}
-		rows = append(rows, row(format(path), d.Type, d.Description, replicated, strings.Join(options, " ")))
+		rows = append(rows, Row(format(path), d.Type, d.Description, replicated, strings.Join(options, " ")))
 	}
-	return table(rows)
+	return Table(rows)
 }

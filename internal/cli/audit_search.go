@@ -22,17 +22,17 @@ const exitIncomplete = 3
 // maxAuditBytes is the size of the records after which no further page is read.
 const maxAuditBytes = 16 << 20
 
-func auditSearchCommand() *command {
-	return &command{
-		name: "search", synopsis: "Search the audit logs of all nodes", activity: "Searching the audit log",
-		usage: "[options] [PATH_PREFIX]", max: 1, output: formatted,
-		help: `
+func auditSearchCommand() *Command {
+	return &Command{
+		Name: "search", Synopsis: "Search the audit logs of all nodes", Activity: "Searching the audit log",
+		Usage: "[options] [PATH_PREFIX]", Max: 1, Output: Formatted,
+		Help: `
 Searches the current audit file of every node, and prints the newest records first.
 It covers the current namespace and its descendants. PATH_PREFIX is the start of an API path, with or without its
 namespace. If a node cannot be searched, the command names it above the results, and exits with 3.
 
     $ {cmd} -from=2h -operation=read secret/data/payroll`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			filters := map[string]*string{
 				"cursor":     f.String("cursor", "", "Continue an earlier search. Pass the same filters again."),
 				"device":     f.String("device", "", "Path of the audit device. The default is each node's first file device."),
@@ -47,16 +47,16 @@ namespace. If a node cannot be searched, the command names it above the results,
 			errorsOnly := f.Bool("errors-only", false, "Print only records of failed requests.")
 			limit := f.Int("limit", 100, "Maximum number of records, up to 1000.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				if *limit < 1 || *limit > 1000 {
-					return usagef("-limit must be between 1 and 1000.")
+					return Usagef("-limit must be between 1 and 1000.")
 				}
 
 				query, err := auditQuery(filters)
 				if err != nil {
 					return err
 				}
-				query.Set("path_prefix", strings.TrimLeft(strings.Join(c.args, ""), "/"))
+				query.Set("path_prefix", strings.TrimLeft(strings.Join(c.Args, ""), "/"))
 				query.Set("errors_only", strconv.FormatBool(*errorsOnly))
 
 				found := &auditResults{Records: []json.RawMessage{}}
@@ -67,7 +67,7 @@ namespace. If a node cannot be searched, the command names it above the results,
 
 				printErr := found.print(c, query.Get("path_prefix"))
 				return cmp.Or(err, printErr)
-			}).action()
+			}).Action()
 		},
 	}
 }
@@ -75,12 +75,12 @@ namespace. If a node cannot be searched, the command names it above the results,
 // auditQuery converts the filters, and rejects those that no record can match.
 func auditQuery(filters map[string]*string) (url.Values, error) {
 	if kind := *filters["type"]; kind != "" && kind != "request" && kind != "response" {
-		return nil, usagef("-type must be request, response or empty.")
+		return nil, Usagef("-type must be request, response or empty.")
 	}
 
 	operations := []string{"create", "read", "update", "patch", "delete", "list", "scan", "recover", "subscribe"}
 	if op := *filters["operation"]; op != "" && !slices.Contains(operations, op) {
-		return nil, usagef("-operation must be one of %s. A write is recorded as create or update.", strings.Join(operations, ", "))
+		return nil, Usagef("-operation must be one of %s. A write is recorded as create or update.", strings.Join(operations, ", "))
 	}
 
 	query := url.Values{}
@@ -90,9 +90,9 @@ func auditQuery(filters map[string]*string) (url.Values, error) {
 		switch {
 		case *value == "":
 		case name == "from" || name == "to":
-			at, _, err := parseAt(*value, now)
+			at, _, err := ParseAt(*value, now)
 			if err != nil {
-				return nil, usagef("Invalid -%s: %w", name, err)
+				return nil, Usagef("Invalid -%s: %w", name, err)
 			}
 			times[name] = at
 			query.Set(name, at.Format(time.RFC3339Nano))
@@ -102,7 +102,7 @@ func auditQuery(filters map[string]*string) (url.Values, error) {
 	}
 
 	if len(times) == 2 && times["from"].After(times["to"]) {
-		return nil, usagef("-from must be earlier than -to.")
+		return nil, Usagef("-from must be earlier than -to.")
 	}
 	return query, nil
 }
@@ -153,30 +153,30 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 	secret, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/audit/search", query)
 	if err != nil {
 		if ctx.Err() != nil {
-			return nil, answerf("Interrupted: the search is incomplete")
+			return nil, Responsef("Interrupted: the search is incomplete")
 		}
 		if strings.Contains(err.Error(), "cursor must be") {
-			return nil, answerf("The node rejected the cursor: it is incomplete, belongs to another namespace, " +
+			return nil, Responsef("The node rejected the cursor: it is incomplete, belongs to another namespace, " +
 				"or the node runs an older release. During an upgrade, set -address to an upgraded node.")
 		}
-		return nil, apiError("Error searching the audit log", err)
+		return nil, APIError("Error searching the audit log", err)
 	}
 
 	if secret != nil && secret.WrapInfo != nil {
-		return nil, usagef("The response is wrapped: search without -wrap-ttl or VAULT_WRAP_TTL.")
+		return nil, Usagef("The response is wrapped: search without -wrap-ttl or VAULT_WRAP_TTL.")
 	}
 	if secret == nil || secret.Data == nil {
-		return nil, answerf("No value found at sys/internal/audit/search: check the namespace. " +
+		return nil, Responsef("No value found at sys/internal/audit/search: check the namespace. " +
 			"An older release searches only from the root namespace.")
 	}
 
 	text, err := json.Marshal(secret.Data)
 	if err != nil {
-		return nil, apiError("Error decoding the audit records", err)
+		return nil, APIError("Error decoding the audit records", err)
 	}
 	var page auditResults
 	if err := json.Unmarshal(text, &page); err != nil {
-		return nil, apiError("Error decoding the audit records", err)
+		return nil, APIError("Error decoding the audit records", err)
 	}
 
 	if page.Searched == nil { // an older release omits this field
@@ -186,33 +186,33 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 				"which does not ask the other nodes, and needs paths without their namespace.", page.Node)
 			page.Missing = []nodeNote{{Reason: "unsupported", Message: message}}
 		} else if id != page.Node {
-			return nil, answerf("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", printable(page.Node), id)
+			return nil, Responsef("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", Printable(page.Node), id)
 		}
 	}
 	return &page, nil
 }
 
-func (r *auditResults) print(c *call, path string) error {
+func (r *auditResults) print(c *Call, path string) error {
 	for _, n := range r.Missing {
-		c.complain(ansiYellow, "WARNING! "+printable(n.Message))
+		c.Warn("WARNING! " + Printable(n.Message))
 	}
 	for _, n := range r.Starts {
-		c.complain(ansiYellow, printable(n.Message))
+		c.Warn(Printable(n.Message))
 	}
 
 	foundNothing := len(r.Records) == 0 && len(r.Searched) > 0
 	if foundNothing && mayLackDataSegment(path) {
-		c.complain(ansiYellow, "For a KV version 2 secret, add data/ after the mount, as in secret/data/payroll.")
+		c.Warn("For a KV version 2 secret, add data/ after the mount, as in secret/data/payroll.")
 	}
 	if r.Skipped > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! Lines skipped because they are damaged or over 1 MiB: %d.", r.Skipped))
+		c.Warn(fmt.Sprintf("WARNING! Lines skipped because they are damaged or over 1 MiB: %d.", r.Skipped))
 	}
 
-	if err := c.print(r, func() string { return r.table(nameFormat(printable).on(c.OutIsTerminal)) }); err != nil {
+	if err := c.Print(r, func() string { return r.table(NameFormat(Printable).On(c.OutIsTerminal)) }); err != nil {
 		return err
 	}
 	if len(r.Missing) > 0 {
-		return silent(exitIncomplete)
+		return Silent(exitIncomplete)
 	}
 	return nil
 }
@@ -254,7 +254,7 @@ func (a auditCaller) String() string {
 	return a.Name + " (role " + role + ")"
 }
 
-func (r *auditResults) table(format nameFormat) string {
+func (r *auditResults) table(format NameFormat) string {
 	if len(r.Records) == 0 {
 		switch {
 		case len(r.Searched) == 0:
@@ -266,7 +266,7 @@ func (r *auditResults) table(format nameFormat) string {
 		}
 	}
 
-	rows := []string{row("Time", "Caller", "Operation", "Path", "Outcome")}
+	rows := []string{Row("Time", "Caller", "Operation", "Path", "Outcome")}
 	for _, text := range r.Records {
 		var record struct {
 			Time        time.Time
@@ -289,11 +289,11 @@ func (r *auditResults) table(format nameFormat) string {
 
 		name := format(cmp.Or(record.Auth.String(), record.Response.Auth.String()))
 		path := format(record.Request.Namespace.Path + record.Request.Path)
-		rows = append(rows, row(formatTime(record.Time), name, printable(record.Request.Operation), path, outcome))
+		rows = append(rows, Row(FormatTime(record.Time), name, Printable(record.Request.Operation), path, outcome))
 	}
 
 	if r.Next != "" {
-		return table(rows) + "\n\nTo search older records, add -cursor=" + r.Next
+		return Table(rows) + "\n\nTo search older records, add -cursor=" + r.Next
 	}
-	return table(rows)
+	return Table(rows)
 }

@@ -36,7 +36,7 @@ func TestAuditSearch(t *testing.T) {
 		fmt.Fprintf(w, `{"data":{"searched_nodes":["n1"],%s}}`, pages[r.FormValue("cursor")])
 	}))
 	defer server.Close()
-	term := newTerminal(t, serve(t, nil))
+	term := NewTerminal(t, Serve(t, nil))
 	for _, tc := range []struct {
 		flag           string
 		code           int
@@ -60,15 +60,15 @@ func TestAuditSearch(t *testing.T) {
 		{"-from=soon", 1, "", "-from"},
 		{"-type=read", 1, "", "-type"},
 	} {
-		got := term.run(strings.Fields("audit search -address=" + server.URL + " " + tc.flag)...)
-		if got.code != tc.code || !strings.Contains(got.stdout, tc.stdout) || !strings.Contains(got.stderr, tc.stderr) || strings.Contains(got.stdout, "\x1b") {
+		got := term.Run(strings.Fields("audit search -address=" + server.URL + " " + tc.flag)...)
+		if got.Code != tc.code || !strings.Contains(got.Stdout, tc.stdout) || !strings.Contains(got.Stderr, tc.stderr) || strings.Contains(got.Stdout, "\x1b") {
 			t.Errorf("%s: %+v", tc.flag, got)
 		}
 	}
 	var out strings.Builder
-	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return term.env[name], term.env[name] != "" }}
+	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return term.Env[name], term.Env[name] != "" }}
 	args := []string{"vault", "audit", "search", "-address=" + server.URL, "-cursor=slow"}
-	if code := Run(ctx, args, sys, Commands(Build{}), term.programs); code == 0 || !strings.Contains(out.String(), "-cursor=interrupt") {
+	if code := Run(ctx, args, sys, NewTable(Build{}), term.Programs); code == 0 || !strings.Contains(out.String(), "-cursor=interrupt") {
 		t.Errorf("interrupted: exit code %d, output %q", code, &out)
 	}
 }

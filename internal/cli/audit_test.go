@@ -6,14 +6,14 @@ import (
 )
 
 func TestAudit(t *testing.T) {
-	server := serve(t, map[string]answer{
-		"PUT sys/audit/file":   noContent,
+	server := Serve(t, map[string]Response{
+		"PUT sys/audit/file":   NoContent,
 		"PUT sys/audit/a/b":    {400, `{"errors":["cannot enable audit device via API"]}`},
-		"DELETE sys/audit/a/b": noContent,
-		"GET sys/audit": ok(`{"data":{"file/":{"type":"file","description":"","options":{"file_path":"/l","mode":"0600"},"local":false,"path":"file/"},
+		"DELETE sys/audit/a/b": NoContent,
+		"GET sys/audit": OK(`{"data":{"file/":{"type":"file","description":"","options":{"file_path":"/l","mode":"0600"},"local":false,"path":"file/"},
 			"net/":{"type":"socket","description":"for the SIEM","options":{},"local":true,"path":"net/"}}}`),
 	})
-	term := newTerminal(t, server)
+	term := NewTerminal(t, server)
 	for _, tc := range []struct {
 		args           []string
 		code           int
@@ -21,15 +21,15 @@ func TestAudit(t *testing.T) {
 	}{
 		{[]string{"audit", "enable", "file", "file_path=/l", "mode=0640"}, 0, "Success! Enabled the file audit device at: file/\n", ""},
 		{[]string{"audit", "enable", "-path=/a/b/", "-description=d", "-local", "socket"}, 2, "",
-			"Error enabling audit device: Error making API request.\n\nURL: PUT " + server.url + "/v1/sys/audit/a/b\nCode: 400. Errors:\n\n* cannot enable audit device via API\n"},
+			"Error enabling audit device: Error making API request.\n\nURL: PUT " + server.URL + "/v1/sys/audit/a/b\nCode: 400. Errors:\n\n* cannot enable audit device via API\n"},
 		{[]string{"audit", "enable", "file", "file_path"}, 1, "", "Failed to parse options: missing = in KV pair: \"file_path\"\n"},
 		{[]string{"audit", "disable", "a/b"}, 0, "Success! No audit device is enabled any more at: a/b/\n", ""},
 		{[]string{"audit", "list"}, 0, "Path     Type      Description\n----     ----      -----------\nfile/    file      n/a\nnet/     socket    for the SIEM\n", ""},
 		{[]string{"audit", "list", "-detailed"}, 0, "Path     Type      Description     Replication    Options\n----     ----      -----------     -----------    -------\n" +
 			"file/    file      n/a             replicated     file_path=/l mode=0600\nnet/     socket    for the SIEM    local          n/a\n", ""},
 	} {
-		if got := term.run(tc.args...); got.code != tc.code || got.stdout != tc.stdout || got.stderr != tc.stderr {
-			t.Errorf("%q: exit %d\n%s\n%s", tc.args, got.code, got.stdout, got.stderr)
+		if got := term.Run(tc.args...); got.Code != tc.code || got.Stdout != tc.stdout || got.Stderr != tc.stderr {
+			t.Errorf("%q: exit %d\n%s\n%s", tc.args, got.Code, got.Stdout, got.Stderr)
 		}
 	}
 	want := []string{
@@ -37,14 +37,14 @@ func TestAudit(t *testing.T) {
 		`PUT sys/audit/a/b {"type":"socket","description":"d","options":{},"local":true}`,
 		"DELETE sys/audit/a/b", "GET sys/audit", "GET sys/audit",
 	}
-	if got := server.lines(); !slices.Equal(got, want) {
+	if got := server.Lines(); !slices.Equal(got, want) {
 		t.Errorf("asked %q", got)
 	}
-	none := newTerminal(t, serve(t, map[string]answer{"GET sys/audit": ok(`{"data":{}}`)}))
-	if got := none.run("audit", "list"); got.code != 2 || got.stdout != "No audit devices are enabled.\n" {
-		t.Errorf("an empty list: exit %d, %q, %q", got.code, got.stdout, got.stderr)
+	none := NewTerminal(t, Serve(t, map[string]Response{"GET sys/audit": OK(`{"data":{}}`)}))
+	if got := none.Run("audit", "list"); got.Code != 2 || got.Stdout != "No audit devices are enabled.\n" {
+		t.Errorf("an empty list: exit %d, %q, %q", got.Code, got.Stdout, got.Stderr)
 	}
-	if got := none.run("audit", "list", "-format=json"); got.code != 0 || got.stdout != "{}\n" {
-		t.Errorf("an empty list in JSON: exit %d, %q, %q", got.code, got.stdout, got.stderr)
+	if got := none.Run("audit", "list", "-format=json"); got.Code != 0 || got.Stdout != "{}\n" {
+		t.Errorf("an empty list in JSON: exit %d, %q, %q", got.Code, got.Stdout, got.Stderr)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func authGroup() *command {
-	return &command{
-		name: "auth", synopsis: "Manage auth methods",
-		help: "An auth method checks credentials and issues a token. Each auth method is mounted at its own path below auth/.",
-		sub: []*command{
+func AuthGroup() *Command {
+	return &Command{
+		Name: "auth", Synopsis: "Manage auth methods",
+		Help: "An auth method checks credentials and issues a token. Each auth method is mounted at its own path below auth/.",
+		Sub: []*Command{
 			authDisableCommand(), authEnableCommand(), authHelpCommand(), authListCommand(), authMoveCommand(), authTuneCommand(),
 		},
 	}
@@ -21,35 +21,35 @@ func authGroup() *command {
 
 // authMountPath takes the path of an auth method with or without auth/ before it.
 func authMountPath(path string) string {
-	return mountPath(strings.TrimPrefix(cleanPath(path), "auth/"))
+	return MountPath(strings.TrimPrefix(CleanPath(path), "auth/"))
 }
 
-func authEnableCommand() *command {
-	return &command{
-		name: "enable", synopsis: "Mount an auth method",
-		usage: "[options] TYPE", min: 1, max: 1, output: plain,
-		help: `
+func authEnableCommand() *Command {
+	return &Command{
+		Name: "enable", Synopsis: "Mount an auth method",
+		Usage: "[options] TYPE", Min: 1, Max: 1, Output: Plain,
+		Help: `
 Enables an auth method below auth/. The default path is the name of the method's type; -path sets a different path.
 
     $ {cmd} kubernetes`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var m mountFlags
 			m.declareEnable(f, "auth method")
 			m.declareTokenType(f)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				kind := c.args[0]
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				kind := c.Args[0]
 				path := authMountPath(m.path)
 				if path == "/" {
-					if path = mountPath(kind); kind == "plugin" {
-						path = mountPath(m.pluginName)
+					if path = MountPath(kind); kind == "plugin" {
+						path = MountPath(m.pluginName)
 					}
 				}
-				if err := client.Sys().EnableAuthWithOptionsWithContext(ctx, cleanPath(path), m.input(kind)); err != nil {
-					return apiError("Error enabling "+kind+" auth", suggestType(err, kind, authTypes))
+				if err := client.Sys().EnableAuthWithOptionsWithContext(ctx, CleanPath(path), m.input(kind)); err != nil {
+					return APIError("Error enabling "+kind+" auth", SuggestType(err, kind, AuthTypes))
 				}
-				c.printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), c.outName(path))
+				c.Printf("Success! Enabled %s at: %s", m.label(kind, "auth method"), c.OutName(path))
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
@@ -58,135 +58,135 @@ func (m *mountFlags) declareTokenType(f *flag.FlagSet) {
 	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens that the auth method issues: default-service, default-batch, service or batch.")
 }
 
-func authDisableCommand() *command {
-	return &command{
-		name: "disable", synopsis: "Remove an auth method and revoke its tokens", activity: "Disabling the auth method",
-		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			path := authMountPath(c.args[0])
-			if err := client.Sys().DisableAuthWithContext(ctx, cleanPath(path)); err != nil {
-				return apiError(fmt.Sprintf("Error disabling auth method at %s", path), err)
+func authDisableCommand() *Command {
+	return &Command{
+		Name: "disable", Synopsis: "Remove an auth method and revoke its tokens", Activity: "Disabling the auth method",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Plain,
+		Help: "Disables the auth method at a path, deletes its roles and revokes every token it issued.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			path := authMountPath(c.Args[0])
+			if err := client.Sys().DisableAuthWithContext(ctx, CleanPath(path)); err != nil {
+				return APIError(fmt.Sprintf("Error disabling auth method at %s", path), err)
 			}
-			c.printf("Success! No auth method is enabled any more at: %s", c.outName(path))
+			c.Printf("Success! No auth method is enabled any more at: %s", c.OutName(path))
 			return nil
 		}),
 	}
 }
 
-func authListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List the mounted auth methods",
-		usage: "[options]", output: formatted,
-		help: "Lists the enabled auth methods and their paths. A TTL of \"system\" means the server's default.",
-		setup: func(f *flag.FlagSet) action {
+func authListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List the mounted auth methods",
+		Usage: "[options]", Output: Formatted,
+		Help: "Lists the enabled auth methods and their paths. A TTL of \"system\" means the server's default.",
+		Setup: func(f *flag.FlagSet) Action {
 			var detailed bool
 			f.BoolVar(&detailed, "detailed", false, "Print more details, such as each method's TTLs and options.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				methods, err := client.Sys().ListAuthWithContext(ctx)
 				if err != nil {
-					return apiError("Error listing auth methods", err)
+					return APIError("Error listing auth methods", err)
 				}
-				heads, cells := row("Path", "Type", "Accessor", "Description", "Version"), authRow
+				heads, cells := Row("Path", "Type", "Accessor", "Description", "Version"), authRow
 				if detailed {
-					heads, cells = row("Path", "Plugin", "Accessor", "Default TTL", "Max TTL", "Token Type", "Replication",
+					heads, cells = Row("Path", "Plugin", "Accessor", "Default TTL", "Max TTL", "Token Type", "Replication",
 						"Seal Wrap", "External Entropy Access", "Options", "Description", "UUID", "Version",
 						"Running Version", "Running SHA256", "Deprecation Status"), authDetails
 				}
 				return printMounts(c, methods, heads, cells)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 func authRow(path string, m *api.MountOutput) string {
-	return row(path, m.Type, m.Accessor, m.Description, m.PluginVersion)
+	return Row(path, m.Type, m.Accessor, m.Description, m.PluginVersion)
 }
 
 func authDetails(path string, m *api.MountOutput) string {
-	return row(path, m.Type, m.Accessor, mountTTL("", m.Config.DefaultLeaseTTL), mountTTL("", m.Config.MaxLeaseTTL),
+	return Row(path, m.Type, m.Accessor, mountTTL("", m.Config.DefaultLeaseTTL), mountTTL("", m.Config.MaxLeaseTTL),
 		m.Config.TokenType, replication(m), m.SealWrap, m.ExternalEntropyAccess, mountOptions(m), m.Description, m.UUID,
 		m.PluginVersion, m.RunningVersion, m.RunningSha256, m.DeprecationStatus)
 }
 
-func authTuneCommand() *command {
-	return &command{
-		name: "tune", synopsis: "Change an auth method's settings",
-		usage: "[options] PATH", min: 1, max: 1, output: plain,
-		help: `
+func authTuneCommand() *Command {
+	return &Command{
+		Name: "tune", Synopsis: "Change an auth method's settings",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Plain,
+		Help: `
 Changes the settings of the auth method at a path. Settings that you leave out do not change.
 
     $ {cmd} -default-lease-ttl=72h kubernetes/
     $ {cmd} -user-lockout-threshold=10 -user-lockout-duration=10m userpass/`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var m mountFlags
 			var l lockoutFlags
 			m.declareTune(f, "auth method")
 			m.declareTokenType(f)
 			l.declare(f)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				path := authMountPath(c.args[0])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				path := authMountPath(c.Args[0])
 				input := m.changes(c)
 				input.UserLockoutConfig = l.changes(c)
-				if err := client.Sys().TuneMountAllowNilWithContext(ctx, "auth/"+cleanPath(path), input); err != nil {
-					return apiError("Error tuning auth method "+path, err)
+				if err := client.Sys().TuneMountAllowNilWithContext(ctx, "auth/"+CleanPath(path), input); err != nil {
+					return APIError("Error tuning auth method "+path, err)
 				}
-				c.printf("Success! Tuned the auth method at: %s", c.outName(path))
+				c.Printf("Success! Tuned the auth method at: %s", c.OutName(path))
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func authMoveCommand() *command {
-	return &command{
-		name: "move", synopsis: "Change an auth method's path", activity: "Moving the auth method",
-		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
-		help: `
+func authMoveCommand() *Command {
+	return &Command{
+		Name: "move", Synopsis: "Change an auth method's path", Activity: "Moving the auth method",
+		Usage: "[options] SOURCE DESTINATION", Min: 2, Max: 2, Output: Plain,
+		Help: `
 Moves an auth method to a new path, together with its roles and settings. The service tokens that the method issued
 are revoked, because they refer to the old path. Batch tokens stay valid until they expire.
 
     $ {cmd} auth/approle auth/machines`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			return moveMount(ctx, c, client, "auth method", "auth/"+authMountPath(c.args[0]), "auth/"+authMountPath(c.args[1]))
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			return moveMount(ctx, c, client, "auth method", "auth/"+authMountPath(c.Args[0]), "auth/"+authMountPath(c.Args[1]))
 		}),
 	}
 }
 
-func authHelpCommand() *command {
-	return &command{
-		name: "help", synopsis: "Explain how to log in with an auth method",
-		usage: "[options] TYPE | PATH", min: 1, max: 1, output: plain,
-		help: `
+func authHelpCommand() *Command {
+	return &Command{
+		Name: "help", Synopsis: "Explain how to log in with an auth method",
+		Usage: "[options] TYPE | PATH", Min: 1, Max: 1, Output: Plain,
+		Help: `
 Explains how to log in with an auth method. The argument is an auth method type, or the path of an enabled auth
 method.
 
     $ {cmd} userpass
     $ {cmd} my-method/`,
-		setup: func(*flag.FlagSet) action {
-			return func(ctx context.Context, c *call) error {
-				kind := strings.TrimSpace(c.args[0])
+		Setup: func(*flag.FlagSet) Action {
+			return func(ctx context.Context, c *Call) error {
+				kind := strings.TrimSpace(c.Args[0])
 				text, known := loginHelp(kind)
 				if known {
-					c.println(text)
+					c.Println(text)
 					return nil
 				}
-				client, err := c.client()
+				client, err := c.Client()
 				if err != nil {
 					return err
 				}
 				methods, err := client.Sys().ListAuthWithContext(ctx)
 				if err != nil {
-					return apiError("Error listing auth methods", err)
+					return APIError("Error listing auth methods", err)
 				}
 				method := methods[authMountPath(kind)]
 				if method == nil {
-					return usagef("Error retrieving help: unknown auth method %q: it is neither an auth method type nor the path of an enabled method", kind)
+					return Usagef("Error retrieving help: unknown auth method %q: it is neither an auth method type nor the path of an enabled method", kind)
 				}
 				if text, known = loginHelp(method.Type); !known {
-					return usagef("No help is available for the auth method %q: \"vault path-help auth/%s\" lists its paths", method.Type, authMountPath(kind))
+					return Usagef("No help is available for the auth method %q: \"vault path-help auth/%s\" lists its paths", method.Type, authMountPath(kind))
 				}
-				c.println(text)
+				c.Println(text)
 				return nil
 			}
 		},

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// openBrowser prints why the page is needed, and opens it.
-func openBrowser(ctx context.Context, c *call, why, page string) {
+// OpenBrowser prints why the page is needed, and opens it.
+func OpenBrowser(ctx context.Context, c *Call, why, page string) {
 	fmt.Fprintf(c.Stderr, "%s Opening a browser at:\n\n    %s\n\n", why, page)
 	if err := browse(ctx, page); err != nil {
 		fmt.Fprintf(c.Stderr, "Could not start a browser (%s). Open the link above yourself; this command keeps waiting.\n", err)
@@ -28,5 +28,5 @@ func browse(ctx context.Context, page string) error {
 	return exec.CommandContext(ctx, "xdg-open", page).Run()
 }
 
-// oidcPatience is how long the server remembers a login by browser.
-const oidcPatience = 5 * time.Minute
+// BrowserTimeout is how long the server remembers a login by browser.
+const BrowserTimeout = 5 * time.Minute

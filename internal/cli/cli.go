@@ -42,18 +42,18 @@ type IO struct {
 	// DryRunTakeover tests an in-place import of a snapshot with a server's configuration.
 	DryRunTakeover func(ctx context.Context, configPaths []string, snapshot io.Reader, warnings io.Writer, readKeys func(recovery bool, threshold int) ([]string, error)) (*takeover.Report, error)
 
-	inIsDevice   bool // a terminal, or the /dev/null of kubectl exec without -i
+	InIsDevice   bool // a terminal, or the /dev/null of kubectl exec without -i
 	outIsPipe    bool
 	inBackground func() bool // whether another process group has stderr's terminal; may be nil
-	statusLine   *statusLine // set by showStatus
+	StatusLine   *StatusLine // set by showStatus
 
 	inTerminal *os.File                       // stdin, if it is a terminal
 	setEnv     func(name, value string) error // sets a variable for child processes; may be nil
 
-	root   *command      // the command table; set by Run
-	advice contextAdvice // set by selectContext
+	root   *Command      // the command table; set by Run
+	Advice contextAdvice // set by selectContext
 
-	resetInterrupt func() // lets SIGINT kill the process; may be nil
+	ResetInterrupt func() // lets SIGINT kill the process; may be nil
 
 	catchSignals func(context.Context) context.Context // may be nil
 	disableEcho  func() (restore func())               // may be nil
@@ -72,7 +72,7 @@ func ProcessIO() IO {
 			group, err := unix.IoctlGetInt(unix.Stderr, unix.TIOCGPGRP)
 			return err != nil || group != syscall.Getpgrp()
 		},
-		resetInterrupt: func() { signal.Reset(os.Interrupt) },
+		ResetInterrupt: func() { signal.Reset(os.Interrupt) },
 		setEnv:         os.Setenv,
 		catchSignals:   catchSignals,
 		disableEcho:    disableEcho,
@@ -81,7 +81,7 @@ func ProcessIO() IO {
 		sys.outIsPipe = info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 // ksh builds pipelines from sockets
 	}
 	if info, err := os.Stdin.Stat(); err == nil {
-		sys.inIsDevice = info.Mode()&os.ModeCharDevice != 0
+		sys.InIsDevice = info.Mode()&os.ModeCharDevice != 0
 	}
 	if fd := int(os.Stdin.Fd()); term.IsTerminal(fd) {
 		sys.inTerminal = os.Stdin
@@ -115,7 +115,7 @@ func readPassword(ctx context.Context, fd int) ([]byte, error) {
 	}
 }
 
-func (sys IO) env(name string) string {
+func (sys IO) Env(name string) string {
 	value, _ := sys.LookupEnv(name)
 	return value
 }
@@ -128,7 +128,7 @@ type Program func(ctx context.Context, args []string) int
 // its base name is what help texts call the program. ctx ends requests and questions under way; it should end
 // on an interrupt, so that a prompt without echo leaves the terminal as it found it. programs are the commands
 // `server`, `tls` and `kubectl`, by name.
-func Run(ctx context.Context, args []string, sys IO, root *command, programs map[string]Program) int {
+func Run(ctx context.Context, args []string, sys IO, root *Command, programs map[string]Program) int {
 	program, rest := "vault", []string(nil)
 	if len(args) > 0 {
 		program, rest = filepath.Base(args[0]), args[1:]
@@ -146,34 +146,34 @@ func Run(ctx context.Context, args []string, sys IO, root *command, programs map
 	if len(rest) == 1 {
 		switch strings.TrimLeft(rest[0], "-") {
 		case "autocomplete-install":
-			return report(sys, installCompletion(sys, program, true))
+			return Report(sys, installCompletion(sys, program, true))
 		case "autocomplete-uninstall":
-			return report(sys, installCompletion(sys, program, false))
+			return Report(sys, installCompletion(sys, program, false))
 		}
 	}
-	found, words, rest := root.find(root.rewriteHelp(rest))
+	found, words, rest := root.Find(root.rewriteHelp(rest))
 	path := strings.Join(append([]string{program}, words...), " ")
 	switch {
-	case found.program && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && similarNames(rest[0], found.subNames()) != nil:
-		return report(sys, usagef("%s", found.unknownCommand(path, rest)))
-	case found.program:
-		run := programs[found.name]
+	case found.Program && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && similarNames(rest[0], found.subNames()) != nil:
+		return Report(sys, Usagef("%s", found.unknownCommand(path, rest)))
+	case found.Program:
+		run := programs[found.Name]
 		if run == nil {
-			fmt.Fprintf(sys.Stderr, "This build does not include the %s command.\n", found.name)
-			return exitUsage
+			fmt.Fprintf(sys.Stderr, "This build does not include the %s command.\n", found.Name)
+			return ExitUsage
 		}
 		return run(ctx, rest)
-	case found.absent:
+	case found.Absent:
 		fmt.Fprintf(sys.Stderr, "%q is a Vault command that this release does not have yet.\n", path)
 		if args[1] == "help" {
-			return exitOK
+			return ExitOK
 		}
-		return exitUsage
-	case found.setup == nil:
+		return ExitUsage
+	case found.Setup == nil:
 		return found.group(sys, path, rest)
-	case found.compares:
+	case found.Compares:
 		return diffExitCode(found.run(ctx, sys, path, rest))
-	case found.manifest:
+	case found.Manifest:
 		return found.runForManifest(ctx, sys, path, rest)
 	}
 	return found.run(ctx, sys, path, rest)
@@ -185,14 +185,23 @@ const (
 	ansiReset  = "\x1b[0m"
 )
 
-// complain writes a line to stderr, coloured only for a person who has not declined colours.
-func (sys IO) complain(colour, text string) {
-	text = sys.advice.rewrite(text)
+// Warn writes a warning to stderr.
+func (sys IO) Warn(text string) { sys.printMessage(ansiYellow, text) }
+
+// Note writes a line without colour to stderr.
+func (sys IO) Note(text string) { sys.printMessage("", text) }
+
+// Complain writes an error's text to stderr.
+func (sys IO) Complain(text string) { sys.printMessage(ansiRed, text) }
+
+// printMessage writes a line to stderr. It uses the colour only on a terminal, and not if the user has declined colours.
+func (sys IO) printMessage(colour, text string) {
+	text = sys.Advice.Rewrite(text)
 	if sys.ErrIsTerminal {
-		text = escapeInvisible(shortenDenials(text))
+		text = EscapeInvisible(shortenDenials(text))
 	}
 
-	if !sys.ErrIsTerminal || sys.env("VAULT_CLI_NO_COLOR") != "" || sys.env("NO_COLOR") != "" {
+	if !sys.ErrIsTerminal || sys.Env("VAULT_CLI_NO_COLOR") != "" || sys.Env("NO_COLOR") != "" {
 		fmt.Fprintln(sys.Stderr, text)
 		return
 	}

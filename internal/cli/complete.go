@@ -22,25 +22,25 @@ const completePatience = 2 * time.Second
 
 // complete prints what the last word of a command line may become, one a line, as shells ask by COMP_LINE. It never complains: a shell would
 // print that into what is being typed.
-func complete(ctx context.Context, sys IO, root *command, line string, asked []string) int {
-	if at, err := strconv.Atoi(sys.env("COMP_POINT")); err == nil && at >= 0 && at < len(line) {
+func complete(ctx context.Context, sys IO, root *Command, line string, asked []string) int {
+	if at, err := strconv.Atoi(sys.Env("COMP_POINT")); err == nil && at >= 0 && at < len(line) {
 		line = line[:at]
 	}
 	words := strings.Fields(line)
 	if len(words) == 0 {
-		return exitOK
+		return ExitOK
 	}
 	last := ""
 	if !strings.HasSuffix(line, " ") {
 		words, last = words[:len(words)-1], words[len(words)-1]
 	}
 	if len(words) == 0 {
-		return exitOK
+		return ExitOK
 	}
 	if len(words) > 1 && words[1] == "help" {
 		words = words[1:]
 	}
-	found, path, rest := root.find(words[1:])
+	found, path, rest := root.Find(words[1:])
 	there := "" // what of last the shell leaves alone: bash parts words at = too, and says by its second argument which part it means
 	if len(asked) == 3 && strings.HasSuffix(last, asked[1]) {
 		there = strings.TrimSuffix(last, asked[1])
@@ -50,25 +50,25 @@ func complete(ctx context.Context, sys IO, root *command, line string, asked []s
 			fmt.Fprintln(sys.Stdout, strings.TrimPrefix(candidate, there))
 		}
 	}
-	return exitOK
+	return ExitOK
 }
 
 // candidates are what may stand at the place of last: commands, flags, values of a flag, or names that the server knows.
-func (c *command) candidates(ctx context.Context, sys IO, path, before []string, last string) []string {
-	if c.setup == nil {
+func (c *Command) candidates(ctx context.Context, sys IO, path, before []string, last string) []string {
+	if c.Setup == nil {
 		if len(before) > 0 {
 			return nil
 		}
 		return c.subNames()
 	}
-	flags := flag.NewFlagSet(c.name, flag.ContinueOnError)
-	c.setup(flags)
-	standard := flag.NewFlagSet(c.name, flag.ContinueOnError)
-	opts := newOptions(sys)
-	opts.declare(standard, c.output)
+	flags := flag.NewFlagSet(c.Name, flag.ContinueOnError)
+	c.Setup(flags)
+	standard := flag.NewFlagSet(c.Name, flag.ContinueOnError)
+	opts := NewOptions(sys)
+	opts.declare(standard, c.Output)
 	if strings.HasPrefix(last, "-") {
 		if name, _, ok := strings.Cut(last, "="); ok {
-			return prefixed(name+"=", flagValues(sys, strings.TrimLeft(name, "-")))
+			return Prefixed(name+"=", flagValues(sys, strings.TrimLeft(name, "-")))
 		}
 		var names []string
 		note := func(f *flag.Flag) { names = append(names, "-"+f.Name) }
@@ -86,7 +86,7 @@ func (c *command) candidates(ctx context.Context, sys IO, path, before []string,
 	}
 	switch command := strings.Join(path, " "); {
 	case command == "completion":
-		return sortedKeys(completionScripts("", ""))
+		return SortedKeys(completionScripts("", ""))
 	case command == "context use":
 		return flagValues(sys, "context")
 	case command == "context delete":
@@ -98,9 +98,9 @@ func (c *command) candidates(ctx context.Context, sys IO, path, before []string,
 	defer cancel()
 	quiet := sys
 	quiet.Stderr = io.Discard
-	opts.context = typedContext(before)
-	client, err := (&call{screen: screen{quiet, opts}, words: []string{"vault"}, flags: standard}).client()
-	if err != nil || opts.address == "" {
+	opts.Context = typedContext(before)
+	client, err := (&Call{Screen: Screen{quiet, opts}, Words: []string{"vault"}, Flags: standard}).Client()
+	if err != nil || opts.Address == "" {
 		return nil
 	}
 	client.SetMaxRetries(0)
@@ -129,17 +129,17 @@ func isContextFlag(arg string) bool {
 }
 
 func contextNames(sys IO) []string {
-	file, err := sys.contextDir().load()
+	file, err := sys.ContextDir().Load()
 	if err != nil {
 		return nil
 	}
-	return sortedKeys(file.Contexts)
+	return SortedKeys(file.Contexts)
 }
 
 func flagValues(sys IO, name string) []string {
 	switch name {
 	case "context":
-		return append(contextNames(sys), noContext)
+		return append(contextNames(sys), NoContext)
 	case "format":
 		return []string{"json", "pretty", "table", "yaml"}
 	case "method":
@@ -149,7 +149,7 @@ func flagValues(sys IO, name string) []string {
 	case "type":
 		return []string{"batch", "service"}
 	case "target":
-		return debugTargets()
+		return DebugTargets()
 	}
 	return nil
 }
@@ -175,19 +175,19 @@ func known(ctx context.Context, client *api.Client, command, last string) []stri
 		if folder == "" || folder == "auth/" {
 			return append(mountNames(ctx, client, "secret", ""), mountNames(ctx, client, "auth", "auth/")...)
 		}
-		path := cleanPath(folder)
+		path := CleanPath(folder)
 		if first == "kv" {
-			target, err := resolveKV(ctx, &call{}, client, "", path)
+			target, err := ResolveKV(ctx, &Call{}, client, "", path)
 			if err != nil {
 				return nil
 			}
-			path = target.path("metadata")
+			path = target.Path("metadata")
 		}
 		secret, err := client.Logical().ListWithContext(ctx, path)
 		if err != nil || secret == nil {
 			return nil
 		}
-		return prefixed(folder, texts(secret.Data["keys"]))
+		return Prefixed(folder, Strings(secret.Data["keys"]))
 	}
 	return nil
 }
@@ -199,36 +199,36 @@ func mountNames(ctx context.Context, client *api.Client, kind, prefix string) []
 		return nil
 	}
 	mounts, _ := secret.Data[kind].(map[string]any)
-	return prefixed(prefix, sortedKeys(mounts))
+	return Prefixed(prefix, SortedKeys(mounts))
 }
 
-func completionCommand() *command {
-	return &command{
-		name: "completion", synopsis: "Print a shell's tab completion script",
-		usage: "bash|zsh|fish", min: 1, max: 1, output: local,
-		help: `
+func CompletionCommand() *Command {
+	return &Command{
+		Name: "completion", Synopsis: "Print a shell's tab completion script",
+		Usage: "bash|zsh|fish", Min: 1, Max: 1, Output: Local,
+		Help: `
 Prints a script that completes commands, flags and paths. Load it in your shell's startup file:
 
     source <({cmd} bash)    # ~/.bashrc
     source <({cmd} zsh)     # ~/.zshrc
     {cmd} fish | source     # ~/.config/fish/config.fish`,
-		setup: func(*flag.FlagSet) action {
-			return func(_ context.Context, c *call) error {
-				program := c.words[0]
+		Setup: func(*flag.FlagSet) Action {
+			return func(_ context.Context, c *Call) error {
+				program := c.Words[0]
 
 				// The shell finds the binary in PATH, so a saved script still works after the binary has moved.
-				script, ok := completionScripts(program, program)[c.args[0]]
+				script, ok := completionScripts(program, program)[c.Args[0]]
 				if !ok {
-					return usagef("Unsupported shell: use bash, zsh or fish")
+					return Usagef("Unsupported shell: use bash, zsh or fish")
 				}
-				switch c.args[0] {
+				switch c.Args[0] {
 				case "bash":
 					script = fmt.Sprintf(bashCompletion, program)
 				case "zsh":
 					script = strings.Replace(script, " -C ", " -o default -C ", 1) // falls back to file names
-					c.println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
+					c.Println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
 				}
-				c.println(script)
+				c.Println(script)
 				return nil
 			}
 		},
@@ -245,29 +245,29 @@ complete -o default -F __complete_%[1]s %[1]s`
 // completionScripts make each shell run binary to complete program. -autocomplete-uninstall must find the lines that earlier releases installed.
 func completionScripts(binary, program string) map[string]string {
 	return map[string]string{
-		"bash": "complete -C " + quote(binary) + " " + program,
-		"zsh":  "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + quote(binary) + " " + program,
+		"bash": "complete -C " + ShellQuote(binary) + " " + program,
+		"zsh":  "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + ShellQuote(binary) + " " + program,
 		"fish": "function __complete_" + program + "\n    set -lx COMP_LINE (commandline -cp)\n    test -z (commandline -ct)\n    and set COMP_LINE \"$COMP_LINE \"\n    " +
-			quote(binary) + " | string match '*'\n    or __fish_complete_path (commandline -ct)\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
+			ShellQuote(binary) + " | string match '*'\n    or __fish_complete_path (commandline -ct)\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
 	}
 }
 
 // installCompletion adds the lines that make shells ask this program to their start-up files, or takes them out again. A shell that has no
 // such file is not used here.
 func installCompletion(sys IO, program string, install bool) error {
-	home := sys.env("HOME")
+	home := sys.Env("HOME")
 	if home == "" {
-		return usagef("Error finding the shell startup files: HOME is not set")
+		return Usagef("Error finding the shell startup files: HOME is not set")
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return usagef("Error finding the path of this binary: %w", err)
+		return Usagef("Error finding the path of this binary: %w", err)
 	}
 	done, scripts := 0, completionScripts(self, program)
 	for _, shell := range []struct{ file, line string }{{".bashrc", scripts["bash"]}, {".bash_profile", scripts["bash"]}, {".zshrc", scripts["zsh"]}} {
 		changed, err := editLine(filepath.Join(home, shell.file), shell.line, install)
 		if err != nil {
-			return usagef("Error changing %s: %w", shell.file, err)
+			return Usagef("Error changing %s: %w", shell.file, err)
 		}
 		if changed {
 			done++
@@ -275,13 +275,13 @@ func installCompletion(sys IO, program string, install bool) error {
 	}
 	changed, err := fishCompletion(home, scripts["fish"], program, install)
 	if err != nil {
-		return usagef("Error changing fish's completions: %w", err)
+		return Usagef("Error changing fish's completions: %w", err)
 	}
 	if changed {
 		done++
 	}
 	if done == 0 && install {
-		return usagef("Nothing was installed: completion is already set up, or there is no ~/.bashrc, ~/.bash_profile, ~/.zshrc or ~/.config/fish")
+		return Usagef("Nothing was installed: completion is already set up, or there is no ~/.bashrc, ~/.bash_profile, ~/.zshrc or ~/.config/fish")
 	}
 	return nil
 }
@@ -339,7 +339,7 @@ func fishCompletion(home, script, program string, install bool) (changed bool, e
 	return true, os.WriteFile(path, []byte(script+"\n"), 0o644)
 }
 
-// debugTargets are what `debug` can collect.
-func debugTargets() []string {
+// DebugTargets are what `debug` can collect.
+func DebugTargets() []string {
 	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
 }

@@ -8,11 +8,11 @@ import (
 )
 
 func TestComplete(t *testing.T) {
-	server := serve(t, map[string]answer{
-		"GET sys/internal/ui/mounts":        ok(`{"data":{"secret":{"secret/":{"type":"kv"},"cubbyhole/":{}},"auth":{"token/":{},"userpass/":{}}}}`),
-		"GET sys/internal/ui/mounts/secret": ok(`{"data":{"path":"secret/","type":"kv","options":{"version":"2"}}}`),
-		"GET secret/metadata?list=true":     ok(`{"data":{"keys":["app","apps/","other"]}}`),
-		"GET sys/policies/acl?list=true":    ok(`{"data":{"keys":["default","dev","root"]}}`),
+	server := Serve(t, map[string]Response{
+		"GET sys/internal/ui/mounts":        OK(`{"data":{"secret":{"secret/":{"type":"kv"},"cubbyhole/":{}},"auth":{"token/":{},"userpass/":{}}}}`),
+		"GET sys/internal/ui/mounts/secret": OK(`{"data":{"path":"secret/","type":"kv","options":{"version":"2"}}}`),
+		"GET secret/metadata?list=true":     OK(`{"data":{"keys":["app","apps/","other"]}}`),
+		"GET sys/policies/acl?list=true":    OK(`{"data":{"keys":["default","dev","root"]}}`),
 	})
 	for _, c := range []struct {
 		line  string
@@ -37,27 +37,27 @@ func TestComplete(t *testing.T) {
 		{"vault operator init ", nil, ""},
 		{"", nil, ""},
 	} {
-		term := newTerminal(t, server)
-		term.env["COMP_LINE"] = c.line
-		if got := term.run(c.asked...); got.code != 0 || got.stdout != c.want || got.stderr != "" {
-			t.Errorf("%q %q: %d %q %q, want %q", c.line, c.asked, got.code, got.stdout, got.stderr, c.want)
+		term := NewTerminal(t, server)
+		term.Env["COMP_LINE"] = c.line
+		if got := term.Run(c.asked...); got.Code != 0 || got.Stdout != c.want || got.Stderr != "" {
+			t.Errorf("%q %q: %d %q %q, want %q", c.line, c.asked, got.Code, got.Stdout, got.Stderr, c.want)
 		}
 	}
-	term := newTerminal(t, server)
-	term.env["COMP_LINE"], term.env["COMP_POINT"] = "vault kv ge secret/app", "11"
-	if got := term.run(); got.stdout != "get\n" {
-		t.Errorf("in the middle of a line: %q", got.stdout)
+	term := NewTerminal(t, server)
+	term.Env["COMP_LINE"], term.Env["COMP_POINT"] = "vault kv ge secret/app", "11"
+	if got := term.Run(); got.Stdout != "get\n" {
+		t.Errorf("in the middle of a line: %q", got.Stdout)
 	}
-	term.env["COMP_LINE"], term.env["COMP_POINT"], term.env["VAULT_ADDR"] = "vault read s", "", "http://127.0.0.1:1"
-	if got := term.run(); got != (result{}) {
+	term.Env["COMP_LINE"], term.Env["COMP_POINT"], term.Env["VAULT_ADDR"] = "vault read s", "", "http://127.0.0.1:1"
+	if got := term.Run(); got != (Result{}) {
 		t.Errorf("with no server: %+v", got)
 	}
 }
 
 func TestInstallCompletion(t *testing.T) {
-	term := newTerminal(t, nil)
-	home := term.env["HOME"]
-	if got := term.run("-autocomplete-install"); got.code != 1 || !strings.Contains(got.stderr, "Nothing was installed") {
+	term := NewTerminal(t, nil)
+	home := term.Env["HOME"]
+	if got := term.Run("-autocomplete-install"); got.Code != 1 || !strings.Contains(got.Stderr, "Nothing was installed") {
 		t.Errorf("with no shell: %+v", got)
 	}
 	before := map[string]string{".bashrc": "export A=1", ".zshrc": "", ".config/fish/config.fish": ""}
@@ -74,7 +74,7 @@ func TestInstallCompletion(t *testing.T) {
 		return string(text)
 	}
 	for range 2 { // the second changes nothing
-		term.run("-autocomplete-install")
+		term.Run("-autocomplete-install")
 		if text := read(".bashrc"); !strings.HasPrefix(text, "export A=1\ncomplete -C ") || !strings.HasSuffix(text, " vault\n") || strings.Count(text, "complete") != 1 {
 			t.Errorf(".bashrc: %q", text)
 		}
@@ -85,7 +85,7 @@ func TestInstallCompletion(t *testing.T) {
 			t.Errorf("fish: %q", text)
 		}
 	}
-	if got := term.run("-autocomplete-uninstall"); got.code != 0 {
+	if got := term.Run("-autocomplete-uninstall"); got.Code != 0 {
 		t.Errorf("%+v", got)
 	}
 	if read(".bashrc") != "export A=1\n" || read(".zshrc") != "" || read(".config/fish/completions/vault.fish") != "" {
@@ -95,7 +95,7 @@ func TestInstallCompletion(t *testing.T) {
 
 func TestQuote(t *testing.T) {
 	for text, want := range map[string]string{"/usr/bin/vault": "/usr/bin/vault", "/My Files/it's": `'/My Files/it'\''s'`} {
-		if got := quote(text); got != want {
+		if got := ShellQuote(text); got != want {
 			t.Errorf("%s", got)
 		}
 	}

@@ -8,22 +8,22 @@ import (
 
 // contextAdvice adds -context to the commands that a message suggests. Without it, they would go to the current context's server.
 type contextAdvice struct {
-	root    *command
+	root    *Command
 	program string
-	context string // "" unless the user selected one for this command
+	Context string // "" unless the user selected one for this command
 }
 
-func newContextAdvice(c *call) contextAdvice {
-	name := c.options.context
-	if c.env(envContext) != "" { // it may be set for only this command
-		name = cmp.Or(name, c.options.selection.name)
+func newContextAdvice(c *Call) contextAdvice {
+	name := c.Options.Context
+	if c.Env(EnvContext) != "" { // it may be set for only this command
+		name = cmp.Or(name, c.Options.Selection.Name)
 	}
-	return contextAdvice{c.root, c.words[0], name}
+	return contextAdvice{c.root, c.Words[0], name}
 }
 
-// rewrite is for messages, never for secrets or other data.
-func (a contextAdvice) rewrite(message string) string {
-	if a.context == "" {
+// Rewrite is for messages, never for secrets or other data.
+func (a contextAdvice) Rewrite(message string) string {
+	if a.Context == "" {
 		return message
 	}
 
@@ -32,12 +32,12 @@ func (a contextAdvice) rewrite(message string) string {
 
 	return suggestion.ReplaceAllStringFunc(message, func(text string) string {
 		parts := suggestion.FindStringSubmatch(text)
-		found, words, _ := a.root.find(strings.Fields(parts[2]))
-		if found.output == local {
+		found, words, _ := a.root.Find(strings.Fields(parts[2]))
+		if found.Output == Local {
 			return text
 		}
 
 		command := parts[1] + " " + strings.Join(words, " ")
-		return command + " -context=" + a.context + strings.TrimPrefix(text, command)
+		return command + " -context=" + a.Context + strings.TrimPrefix(text, command)
 	})
 }

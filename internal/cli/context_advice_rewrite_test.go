@@ -6,8 +6,8 @@ import (
 )
 
 func TestContextAdviceChangesOnlyClientCommands(t *testing.T) {
-	client := func(name string) *command { return &command{name: name, output: plain} }
-	group := func(name string, sub ...*command) *command { return &command{name: name, sub: sub} }
+	client := func(name string) *Command { return &Command{Name: name, Output: Plain} }
+	group := func(name string, sub ...*Command) *Command { return &Command{Name: name, Sub: sub} }
 	root := group("",
 		client("status"), group("policy", client("delete")), group("kv", client("get")), group("agent"), group("context", group("add")),
 		group("operator", group("raft", group("snapshot", client("load")))))
@@ -18,7 +18,7 @@ func TestContextAdviceChangesOnlyClientCommands(t *testing.T) {
 		"kubectl -n vault delete pod; kubectl exec vault-0 -- vault status",
 		`"vault context add", "vault agent", "vault kv", error: vault is sealed`,
 	} {
-		if got := (contextAdvice{root, "sr", "a"}).rewrite(strings.ReplaceAll(want, " -context=a", "")); got != want {
+		if got := (contextAdvice{root, "sr", "a"}).Rewrite(strings.ReplaceAll(want, " -context=a", "")); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -17,24 +17,24 @@ import (
 
 const (
 	contextsVersion = 1
-	noContext       = "none" // the reserved name that turns contexts off
+	NoContext       = "none" // the reserved name that turns contexts off
 )
 
-// contextFile is the content of contexts.json. A token shares the file with its server's address and CA, so they change atomically.
-type contextFile struct {
+// ContextFile is the content of contexts.json. A token shares the file with its server's address and CA, so they change atomically.
+type ContextFile struct {
 	Version  int                     `json:"version"`
 	Current  string                  `json:"current,omitempty"`
-	Contexts map[string]savedContext `json:"contexts"`
+	Contexts map[string]SavedContext `json:"contexts"`
 }
 
-type savedContext struct {
-	contextServer
+type SavedContext struct {
+	ContextServer
 	Namespace string `json:"namespace,omitempty"`
 	Token     string `json:"token,omitempty"`
 }
 
-// contextServer identifies a token's issuer. The address is not enough, because several clusters may be forwarded to one port.
-type contextServer struct {
+// ContextServer identifies a token's issuer. The address is not enough, because several clusters may be forwarded to one port.
+type ContextServer struct {
 	Address       string `json:"address"`
 	CACert        string `json:"ca_cert,omitempty"` // PEM; empty means the system's CAs
 	TLSServerName string `json:"tls_server_name,omitempty"`
@@ -43,21 +43,21 @@ type contextServer struct {
 // contextNamePattern allows only names that need no quoting in a shell.
 var contextNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-func isContextName(name string) bool {
-	return name != noContext && len(name) <= 64 && contextNamePattern.MatchString(name)
+func IsContextName(name string) bool {
+	return name != NoContext && len(name) <= 64 && contextNamePattern.MatchString(name)
 }
 
-func (f *contextFile) find(name string) (savedContext, error) {
+func (f *ContextFile) Find(name string) (SavedContext, error) {
 	saved, found := f.Contexts[name]
 	if !found {
-		names := strings.Join(append(sortedKeys(f.Contexts), noContext), ", ")
-		return saved, usagef(`There is no context %q (valid: %s). To create it, run "vault context add"`, name, names)
+		names := strings.Join(append(SortedKeys(f.Contexts), NoContext), ", ")
+		return saved, Usagef(`There is no context %q (valid: %s). To create it, run "vault context add"`, name, names)
 	}
 	return saved, nil
 }
 
 // parseContexts refuses unknown fields, because ignoring a misspelled ca_cert would trust other servers.
-func parseContexts(content []byte) (*contextFile, error) {
+func parseContexts(content []byte) (*ContextFile, error) {
 	text, err := usertext.Decode(content)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func parseContexts(content []byte) (*contextFile, error) {
 		return nil, err
 	}
 
-	var file contextFile
+	var file ContextFile
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&file); err != nil {
@@ -80,10 +80,10 @@ func parseContexts(content []byte) (*contextFile, error) {
 	}
 
 	for name, saved := range file.Contexts {
-		if !isContextName(name) {
+		if !IsContextName(name) {
 			return nil, fmt.Errorf("%q is not a valid context name", name)
 		}
-		if err := saved.validate(); err != nil {
+		if err := saved.Validate(); err != nil {
 			return nil, fmt.Errorf("context %q: %w", name, err)
 		}
 	}
@@ -96,8 +96,8 @@ func parseContexts(content []byte) (*contextFile, error) {
 // contextDir is the path of ~/.vault-contexts, or "" without a home directory.
 type contextDir string
 
-func (sys IO) contextDir() contextDir {
-	home := sys.env("HOME")
+func (sys IO) ContextDir() contextDir {
+	home := sys.Env("HOME")
 	if home == "" {
 		return ""
 	}
@@ -112,11 +112,11 @@ func (d contextDir) isAbsent() bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// load takes no lock and creates nothing, so it works in a read-only home directory.
-func (d contextDir) load() (*contextFile, error) {
+// Load takes no lock and creates nothing, so it works in a read-only home directory.
+func (d contextDir) Load() (*ContextFile, error) {
 	const unreadable = "Error reading %s: %w\n\nFix or remove the file. To run a command without it, set VAULT_CONTEXT=none."
 
-	empty := &contextFile{Version: contextsVersion, Contexts: map[string]savedContext{}}
+	empty := &ContextFile{Version: contextsVersion, Contexts: map[string]SavedContext{}}
 	if d.isAbsent() {
 		return empty, nil
 	}
@@ -126,25 +126,25 @@ func (d contextDir) load() (*contextFile, error) {
 		return empty, nil
 	}
 	if err != nil {
-		return nil, usagef(unreadable, d.file(), err)
+		return nil, Usagef(unreadable, d.file(), err)
 	}
 
 	file, err := parseContexts(content)
 	if err != nil {
-		return nil, usagef(unreadable, d.file(), err)
+		return nil, Usagef(unreadable, d.file(), err)
 	}
 	return file, nil
 }
 
-// update applies change to the latest content. Other writers wait, so change must not block.
-func (d contextDir) update(change func(*contextFile) error) error {
+// Update applies change to the latest content. Other writers wait, so change must not block.
+func (d contextDir) Update(change func(*ContextFile) error) error {
 	lock, err := d.lock()
 	if err != nil {
-		return usagef("Error saving the contexts: %w. Set HOME to a writable directory", err)
+		return Usagef("Error saving the contexts: %w. Set HOME to a writable directory", err)
 	}
 	defer lock.Close()
 
-	file, err := d.load()
+	file, err := d.Load()
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (d contextDir) update(change func(*contextFile) error) error {
 		return err
 	}
 	if err := atomicfile.Write(d.file(), append(content, '\n'), 0o600); err != nil {
-		return usagef("Error saving the contexts: %w", err)
+		return Usagef("Error saving the contexts: %w", err)
 	}
 	return nil
 }

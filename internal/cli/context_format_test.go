@@ -20,16 +20,16 @@ func contextsVector(t testing.TB) string {
 func TestContextFileFormat(t *testing.T) {
 	const name, token = ".vault-contexts/contexts.json", "example-token-of-prod"
 	vector := contextsVector(t)
-	l := newLaptop(t)
-	l.expect(0, "context use none")
-	path := l.writeFile(name, vector)
+	l := NewLaptop(t)
+	l.Expect(0, "context use none")
+	path := l.WriteFile(name, vector)
 
-	l.expectToken("", token)
-	l.expect(0, "context use prod")
+	l.ExpectToken("", token)
+	l.Expect(0, "context use prod")
 	if written, _ := os.ReadFile(path); string(written) != vector {
 		t.Errorf("wrote %s", written)
 	}
-	if list := l.expect(0, "context list -format=json", "team"); strings.Contains(list, token) {
+	if list := l.Expect(0, "context list -format=json", "team"); strings.Contains(list, token) {
 		t.Error("the list has the token")
 	}
 
@@ -41,27 +41,27 @@ func TestContextFileFormat(t *testing.T) {
 		strings.Replace(vector, `"dev"`, `"$(dev)"`, 1),
 		strings.Replace(vector, ": 1,", ": 2,", 1),
 	} {
-		l.writeFile(name, damaged)
-		l.expect(1, "print token", path)
-		l.expect(1, "context use none", path)
-		l.expect(0, "print token -context=none")
-		l.expect(0, "version")
+		l.WriteFile(name, damaged)
+		l.Expect(1, "print token", path)
+		l.Expect(1, "context use none", path)
+		l.Expect(0, "print token -context=none")
+		l.Expect(0, "version")
 	}
 }
 
 func TestContextWritersLoseNothing(t *testing.T) {
-	l := newLaptop(t)
+	l := NewLaptop(t)
 	var writers sync.WaitGroup
 	for i := range 16 {
-		writers.Go(func() { l.expect(0, fmt.Sprint("context add -address=https://host c", i)) })
+		writers.Go(func() { l.Expect(0, fmt.Sprint("context add -address=https://host c", i)) })
 	}
 	writers.Wait()
 
-	if list := l.expect(0, "context list"); strings.Count(list, "https://host") != 16 {
+	if list := l.Expect(0, "context list"); strings.Count(list, "https://host") != 16 {
 		t.Error(list)
 	}
 	for _, name := range []string{"", "contexts.json"} {
-		info, err := os.Stat(filepath.Join(l.env["HOME"], ".vault-contexts", name))
+		info, err := os.Stat(filepath.Join(l.Env["HOME"], ".vault-contexts", name))
 		if err != nil || info.Mode()&0o077 != 0 {
 			t.Errorf("%q is not private: %v, %v", name, info, err)
 		}
@@ -70,8 +70,8 @@ func TestContextWritersLoseNothing(t *testing.T) {
 
 func TestContextsNeedNoHome(t *testing.T) {
 	for _, home := range []string{"", os.DevNull} {
-		l := newLaptop(t).with("HOME="+home, "VAULT_TOKEN=exported")
-		l.expectToken("", "exported")
-		l.expect(1, "context add -address=https://host a", "HOME")
+		l := NewLaptop(t).With("HOME="+home, "VAULT_TOKEN=exported")
+		l.ExpectToken("", "exported")
+		l.Expect(1, "context add -address=https://host a", "HOME")
 	}
 }

@@ -9,51 +9,51 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-const envContext = "VAULT_CONTEXT"
+const EnvContext = "VAULT_CONTEXT"
 
 // contextSelection is how contexts apply to one command. It is decided once, so a switch in another terminal cannot affect the command.
 type contextSelection struct {
 	requested string // by the flag, the variable or the file; may be noContext or ""
-	name      string // the context in use, or ""
-	saved     savedContext
-	all       map[string]savedContext
+	Name      string // the context in use, or ""
+	Saved     SavedContext
+	all       map[string]SavedContext
 
-	ignoresVariables bool   // the environment describes another server than the command's
-	keepsToken       bool   // VAULT_TOKEN applies even so
-	withheld         string // why no token may be loaded or saved, or ""
+	IgnoresVariables bool   // the environment describes another server than the command's
+	KeepsToken       bool   // VAULT_TOKEN applies even so
+	Withheld         string // why no token may be loaded or saved, or ""
 }
 
-// selectContext fills in the options that flags and variables left unset.
-func (c *call) selectContext() (*contextSelection, error) {
-	if c.options.selection == nil {
+// SelectContext fills in the options that flags and variables left unset.
+func (c *Call) SelectContext() (*contextSelection, error) {
+	if c.Options.Selection == nil {
 		selection, err := c.resolveContext()
 		if err != nil {
 			return nil, err
 		}
-		c.options.selection = selection
-		c.advice = newContextAdvice(c)
+		c.Options.Selection = selection
+		c.Advice = newContextAdvice(c)
 	}
-	return c.options.selection, nil
+	return c.Options.Selection, nil
 }
 
-func (c *call) resolveContext() (*contextSelection, error) {
-	o := c.options
-	if o.context == "" && c.given("context") { // probably an unset shell variable
-		return nil, usagef(`-context is empty: pass a name, or "none"`)
+func (c *Call) resolveContext() (*contextSelection, error) {
+	o := c.Options
+	if o.Context == "" && c.Given("context") { // probably an unset shell variable
+		return nil, Usagef(`-context is empty: pass a name, or "none"`)
 	}
-	if o.context != "" && c.setEnv != nil {
+	if o.Context != "" && c.setEnv != nil {
 		// A nested command, as under "run", must not fall back to the current context.
-		if err := c.setEnv(envContext, o.context); err != nil {
-			return nil, usagef("Error setting %s: %w", envContext, err)
+		if err := c.setEnv(EnvContext, o.Context); err != nil {
+			return nil, Usagef("Error setting %s: %w", EnvContext, err)
 		}
 	}
 
-	s := &contextSelection{requested: cmp.Or(o.context, c.env(envContext))}
-	if s.requested == noContext {
+	s := &contextSelection{requested: cmp.Or(o.Context, c.Env(EnvContext))}
+	if s.requested == NoContext {
 		return s, nil
 	}
 
-	file, err := c.contextDir().load()
+	file, err := c.ContextDir().Load()
 	if err != nil {
 		return nil, err
 	}
@@ -63,83 +63,83 @@ func (c *call) resolveContext() (*contextSelection, error) {
 		return s, nil
 	}
 
-	saved, err := file.find(s.requested)
+	saved, err := file.Find(s.requested)
 	if err != nil {
 		return nil, err
 	}
-	if o.context != "" && c.addressOverride(saved) != "" {
-		s.ignoresVariables = true
-		c.dropServerVariables()
+	if o.Context != "" && c.AddressOverride(saved) != "" {
+		s.IgnoresVariables = true
+		c.DropServerVariables()
 	}
 
-	address := cmp.Or(o.agentAddress, o.address)
+	address := cmp.Or(o.AgentAddress, o.Address)
 	switch {
-	case !saved.differsFrom(address):
+	case !saved.DiffersFrom(address):
 		c.applyContext(s, saved)
-	case o.context != "":
-		return nil, usagef("-context=%s and -address or -agent-address name different servers: leave one out", o.context)
-	case c.env(envContext) != "" && !c.given("address", "agent-address"):
-		return nil, usagef("VAULT_CONTEXT and %s name different servers: unset one, or pass -context=%s",
-			c.addressOverride(saved), s.requested)
+	case o.Context != "":
+		return nil, Usagef("-context=%s and -address or -agent-address name different servers: leave one out", o.Context)
+	case c.Env(EnvContext) != "" && !c.Given("address", "agent-address"):
+		return nil, Usagef("VAULT_CONTEXT and %s name different servers: unset one, or pass -context=%s",
+			c.AddressOverride(saved), s.requested)
 	default:
 		s.withholdFromOtherContexts(address)
 	}
 	return s, nil
 }
 
-// addressOverride returns the variable that names another server than the context's, or "".
-func (sys IO) addressOverride(saved savedContext) string {
+// AddressOverride returns the variable that names another server than the context's, or "".
+func (sys IO) AddressOverride(saved SavedContext) string {
 	for _, name := range []string{api.EnvVaultAgentAddr, api.EnvVaultAddress} {
-		if saved.differsFrom(sys.env(name)) {
+		if saved.DiffersFrom(sys.Env(name)) {
 			return name
 		}
 	}
 	return ""
 }
 
-// dropServerVariables rebuilds the server's options from nothing but the flags.
-func (c *call) dropServerVariables() {
+// DropServerVariables rebuilds the server's options from nothing but the flags.
+func (c *Call) DropServerVariables() {
 	given := map[string]string{}
 	for _, name := range serverFlags() {
-		if c.given(name) {
-			given[name] = c.flags.Lookup(name).Value.String()
+		if c.Given(name) {
+			given[name] = c.Flags.Lookup(name).Value.String()
 		}
 	}
 
-	c.options.serverOptions = serverOptions{}
+	c.Options.ServerOptions = ServerOptions{}
 	for name, value := range given {
-		_ = c.flags.Set(name, value) // the flag has accepted this value before
+		_ = c.Flags.Set(name, value) // the flag has accepted this value before
 	}
 }
 
-func (c *call) applyContext(s *contextSelection, saved savedContext) {
-	o := c.options
-	s.name, s.saved = s.requested, saved
-	o.address = saved.Address
+func (c *Call) applyContext(s *contextSelection, saved SavedContext) {
+	o := c.Options
+	s.Name, s.Saved = s.requested, saved
+	o.Address = saved.Address
 
 	_, isExported := c.LookupEnv(api.EnvVaultNamespace) // an empty value selects the root namespace
-	variableApplies := isExported && !s.ignoresVariables
-	if !variableApplies && !c.given("namespace", "ns") {
-		o.namespace = saved.Namespace
+	variableApplies := isExported && !s.IgnoresVariables
+	if !variableApplies && !c.Given("namespace", "ns") {
+		o.Namespace = saved.Namespace
 	}
 
-	if setting := saved.trustOverride(o.tls); setting != "" {
-		s.withheld = fmt.Sprintf("%s changes which server context %q trusts. Remove that setting, or pass -context=none", setting, s.name)
+	if setting := saved.TrustOverride(o.TLS); setting != "" {
+		s.Withheld = fmt.Sprintf("%s changes which server context %q trusts. Remove that setting, or pass -context=none", setting, s.Name)
 	}
 
-	o.tls.TLSServerName = cmp.Or(o.tls.TLSServerName, saved.TLSServerName)
-	hasOwnCA := o.tls.CACert != "" || o.tls.CAPath != "" || len(o.tls.CACertBytes) > 0
-	if s.withheld == "" || !hasOwnCA { // an identical CA file is not read again, because it could change meanwhile
-		o.tls.CACert, o.tls.CAPath = "", ""
-		o.tls.CACertBytes = []byte(saved.CACert)
+	o.TLS.TLSServerName = cmp.Or(o.TLS.TLSServerName, saved.TLSServerName)
+	hasOwnCA := o.TLS.CACert != "" || o.TLS.CAPath != "" || len(o.TLS.CACertBytes) > 0
+	if s.Withheld == "" || !hasOwnCA { // an identical CA file is not read again, because it could change meanwhile
+		o.TLS.CACert, o.TLS.CAPath = "", ""
+		o.TLS.CACertBytes = []byte(saved.CACert)
 	}
 }
 
 // withholdFromOtherContexts keeps ~/.vault-token, whose issuer is unknown, away from the server of any context.
 func (s *contextSelection) withholdFromOtherContexts(address string) {
-	for _, name := range sortedKeys(s.all) {
-		if !s.all[name].differsFrom(address) {
-			s.withheld = fmt.Sprintf("the address belongs to context %q, which is not selected. Pass -context=%[1]s or -context=none", name)
+	for _, name := range SortedKeys(s.all) {
+		if !s.all[name].DiffersFrom(address) {
+			s.Withheld = fmt.Sprintf("the address belongs to context %q, which is not selected. Pass -context=%[1]s or -context=none", name)
 			return
 		}
 	}
@@ -147,7 +147,7 @@ func (s *contextSelection) withholdFromOtherContexts(address string) {
 
 // resetTLS undoes the variables that the client library reads by itself, so that only the options decide which server is trusted.
 func (s *contextSelection) resetTLS(config *api.Config) {
-	if s.name == "" {
+	if s.Name == "" {
 		return
 	}
 
@@ -159,28 +159,28 @@ func (s *contextSelection) resetTLS(config *api.Config) {
 
 // confine keeps requests on the context's server.
 func (s *contextSelection) confine(config *api.Config) {
-	if s.name != "" && !config.OutputCurlString { // the library needs an unwrapped transport to print a command
-		config.HttpClient.Transport = contextTransport{config.HttpClient.Transport, s.name, baseURL(s.saved.Address)}
+	if s.Name != "" && !config.OutputCurlString { // the library needs an unwrapped transport to print a command
+		config.HttpClient.Transport = contextTransport{config.HttpClient.Transport, s.Name, BaseURL(s.Saved.Address)}
 	}
 }
 
-// exportedToken returns VAULT_TOKEN, unless it was exported for another server. It needs an earlier call of selectContext.
-func (c *call) exportedToken() string {
-	if s := c.options.selection; s.ignoresVariables && !s.keepsToken {
+// ExportedToken returns VAULT_TOKEN, unless it was exported for another server. It needs an earlier call of selectContext.
+func (c *Call) ExportedToken() string {
+	if s := c.Options.Selection; s.IgnoresVariables && !s.KeepsToken {
 		return ""
 	}
-	return strings.TrimSpace(c.env(api.EnvVaultToken))
+	return strings.TrimSpace(c.Env(api.EnvVaultToken))
 }
 
 // checkIssuer catches an "export VAULT_TOKEN=$(vault print token)" from before a switch.
 func (s *contextSelection) checkIssuer(exported string) error {
-	if s.name == "" || exported == s.saved.Token {
+	if s.Name == "" || exported == s.Saved.Token {
 		return nil
 	}
 
 	for name, other := range s.all {
-		if other.Token == exported && other.contextServer != s.saved.contextServer {
-			return usagef(`VAULT_TOKEN is the token of context %q, so it was not sent to %q: run "unset VAULT_TOKEN"`, name, s.name)
+		if other.Token == exported && other.ContextServer != s.Saved.ContextServer {
+			return Usagef(`VAULT_TOKEN is the token of context %q, so it was not sent to %q: run "unset VAULT_TOKEN"`, name, s.Name)
 		}
 	}
 	return nil

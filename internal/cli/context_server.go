@@ -43,8 +43,8 @@ func urlOrigin(u *url.URL) string {
 	return u.Scheme + "://" + net.JoinHostPort(strings.ToLower(u.Hostname()), cmp.Or(u.Port(), defaultPort))
 }
 
-// baseURL is the comparable form of a server's address, or "" if that is invalid. It keeps the path, by which a proxy may select a server.
-func baseURL(address string) string {
+// BaseURL is the comparable form of a server's address, or "" if that is invalid. It keeps the path, by which a proxy may select a server.
+func BaseURL(address string) string {
 	u, err := parseServerAddress(address)
 	if err != nil {
 		return ""
@@ -52,12 +52,12 @@ func baseURL(address string) string {
 	return urlOrigin(u) + strings.TrimRight(u.Path, "/") + "/"
 }
 
-// differsFrom reports whether address is set, and names another server.
-func (s contextServer) differsFrom(address string) bool {
-	return address != "" && baseURL(address) != baseURL(s.Address)
+// DiffersFrom reports whether address is set, and names another server.
+func (s ContextServer) DiffersFrom(address string) bool {
+	return address != "" && BaseURL(address) != BaseURL(s.Address)
 }
 
-func (s savedContext) validate() error {
+func (s SavedContext) Validate() error {
 	u, err := parseServerAddress(s.Address)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (s savedContext) validate() error {
 	if hasTLSSettings && u.Scheme != "https" {
 		return errors.New("a CA or TLS server name needs an https:// address")
 	}
-	if names := s.Address + s.TLSServerName + s.Namespace; printable(names) != names || strings.Contains(names, " ") {
+	if names := s.Address + s.TLSServerName + s.Namespace; Printable(names) != names || strings.Contains(names, " ") {
 		return errors.New("the address, TLS server name and namespace cannot contain spaces or control characters")
 	}
 
@@ -96,7 +96,7 @@ func certificatesOnly(text string) (string, error) {
 	return string(all), nil
 }
 
-func readCAFile(path string) (string, error) {
+func ReadCAFile(path string) (string, error) {
 	content, err := usertext.ReadPEM(path)
 	if err != nil {
 		return "", err
@@ -104,17 +104,17 @@ func readCAFile(path string) (string, error) {
 	return certificatesOnly(string(content))
 }
 
-// trustOverride names the setting that could let another server pass as this one, or returns "".
-func (s contextServer) trustOverride(t api.TLSConfig) string {
+// TrustOverride names the setting that could let another server pass as this one, or returns "".
+func (s ContextServer) TrustOverride(t api.TLSConfig) string {
 	switch {
-	case strings.HasPrefix(baseURL(s.Address), "http://"):
+	case strings.HasPrefix(BaseURL(s.Address), "http://"):
 		return ""
 	case t.Insecure:
 		return "-tls-skip-verify or VAULT_SKIP_VERIFY"
 	case t.TLSServerName != "" && t.TLSServerName != s.TLSServerName:
 		return "-tls-server-name or VAULT_TLS_SERVER_NAME"
 	case t.CACert != "":
-		if ca, err := readCAFile(t.CACert); err != nil || ca != s.CACert {
+		if ca, err := ReadCAFile(t.CACert); err != nil || ca != s.CACert {
 			return "-ca-cert or VAULT_CACERT"
 		}
 	case len(t.CACertBytes) > 0:

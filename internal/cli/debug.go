@@ -17,36 +17,36 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func debugCommand() *command {
-	return &command{
-		name: "debug", synopsis: "Collect diagnostics from a server", activity: "Collecting diagnostics", status: statusAlways,
-		usage: "[options]", output: plain,
-		help: `
+func DebugCommand() *Command {
+	return &Command{
+		Name: "debug", Synopsis: "Collect diagnostics from a server", Activity: "Collecting diagnostics", Status: StatusAlways,
+		Usage: "[options]", Output: Plain,
+		Help: `
 Collects status, host information, metrics, logs and profiles from the server at -address. The command writes them
 to a bundle. The bundle contains no secrets, so you can share it. Data that the token cannot read is left out, and
 the bundle's index.json records the omission. An interrupt stops the command early and keeps the data collected so
 far.
 
     $ {cmd} -duration=1m -interval=10s -target=metrics -target=pprof`,
-		setup: func(f *flag.FlagSet) action {
-			d := debugRun{duration: ttl{2 * time.Minute}, interval: ttl{30 * time.Second}, metricsInterval: ttl{10 * time.Second}}
+		Setup: func(f *flag.FlagSet) Action {
+			d := debugRun{duration: TTL{2 * time.Minute}, interval: TTL{30 * time.Second}, metricsInterval: TTL{10 * time.Second}}
 			f.BoolVar(&d.compress, "compress", true, "Pack the collected files into one .tar.gz archive.")
 			f.Var(&d.duration, "duration", "How long to collect data. The default is 2m.")
 			f.Var(&d.interval, "interval", "Interval between samples. The default is 30s. Each CPU profile and trace runs for one interval, up to 30s. Metrics use -metrics-interval instead.")
 			f.Var(&d.metricsInterval, "metrics-interval", "Interval between metrics samples. The default is 10s.")
 			f.StringVar(&d.logFormat, "log-format", "standard", "`Format` of the log: standard or json.")
 			f.StringVar(&d.output, "output", "", "Directory or file for the bundle. The default name is \"vault-debug-\" followed by a timestamp.")
-			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once. By default, all targets are collected.")
-			return request(d.run).action()
+			f.Var(&d.targets, "target", "What to collect: "+strings.Join(DebugTargets(), ", ")+". May be given more than once. By default, all targets are collected.")
+			return Request(d.run).Action()
 		},
 	}
 }
 
 // debugRun is one collection. Its directory is private: profiles and logs tell much.
 type debugRun struct {
-	duration, interval, metricsInterval ttl
+	duration, interval, metricsInterval TTL
 	logFormat, output                   string
-	targets                             list
+	targets                             List
 	compress                            bool
 
 	dir    string
@@ -66,23 +66,23 @@ type debugError struct {
 
 func (d *debugRun) check() error {
 	for _, target := range d.targets {
-		if !slices.Contains(debugTargets(), target) {
-			return usagef("Invalid target %q: it must be one of %s", target, strings.Join(debugTargets(), ", "))
+		if !slices.Contains(DebugTargets(), target) {
+			return Usagef("Invalid target %q: it must be one of %s", target, strings.Join(DebugTargets(), ", "))
 		}
 	}
 	switch {
 	case d.interval.Duration < time.Second || d.metricsInterval.Duration < time.Second:
-		return usagef("-interval and -metrics-interval must be at least 1s")
+		return Usagef("-interval and -metrics-interval must be at least 1s")
 	case d.duration.Duration < d.interval.Duration:
-		return usagef("-duration must not be shorter than -interval")
+		return Usagef("-duration must not be shorter than -interval")
 	}
 	if len(d.targets) == 0 {
-		d.targets = debugTargets()
+		d.targets = DebugTargets()
 	}
 	return nil
 }
 
-func (d *debugRun) run(ctx context.Context, c *call, client *api.Client) error {
+func (d *debugRun) run(ctx context.Context, c *Call, client *api.Client) error {
 	if err := d.check(); err != nil {
 		return err
 	}
@@ -94,22 +94,22 @@ func (d *debugRun) run(ctx context.Context, c *call, client *api.Client) error {
 	d.output = strings.TrimSuffix(strings.TrimSuffix(d.output, ".gz"), ".tar")
 	health, err := client.Sys().HealthWithContext(ctx)
 	if err != nil {
-		return apiError("Error reaching the server", err)
+		return APIError("Error reaching the server", err)
 	}
 	if d.dir, err = filepath.Abs(d.output); err != nil {
-		return usagef("Error resolving the output path: %w", err)
+		return Usagef("Error resolving the output path: %w", err)
 	}
 	if err := os.Mkdir(d.dir, 0o700); err != nil {
-		return usagef("Error creating the output directory: %w; choose another with -output", err)
+		return Usagef("Error creating the output directory: %w; choose another with -output", err)
 	}
-	c.printf("==> Collecting diagnostics. Ctrl-C stops early and keeps the data collected so far.\n        Server Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
+	c.Printf("==> Collecting diagnostics. Ctrl-C stops early and keeps the data collected so far.\n        Server Address: %s\n        Server Version: %s\n              Duration: %s\n              Interval: %s\n      Metrics Interval: %s\n               Targets: %s\n                Output: %s\n",
 		client.Address(), health.Version, d.duration.Duration, d.interval.Duration, d.metricsInterval.Duration, strings.Join(d.targets, ", "), d.shown())
 	d.capture(ctx)
-	c.println("Writing the bundle.")
+	c.Println("Writing the bundle.")
 	if err := d.write(began, health.Version); err != nil {
-		return usagef("Error writing the bundle: %w", err)
+		return Usagef("Error writing the bundle: %w", err)
 	}
-	c.printf("Success! Bundle written to: %s", d.shown())
+	c.Printf("Success! Bundle written to: %s", d.shown())
 	return nil
 }
 

@@ -14,18 +14,18 @@ import (
 
 // TestDebug collects from a server that does not let the token see everything: what is missing is named, what is there is whole.
 func TestDebug(t *testing.T) {
-	server := serve(t, map[string]answer{
-		"GET sys/health":        ok(`{"version":"1.0.0","initialized":true}`),
-		"GET sys/seal-status":   ok(`{"sealed":false}`),
-		"GET sys/metrics":       ok(`{"Counters":[]}`),
+	server := Serve(t, map[string]Response{
+		"GET sys/health":        OK(`{"version":"1.0.0","initialized":true}`),
+		"GET sys/seal-status":   OK(`{"sealed":false}`),
+		"GET sys/metrics":       OK(`{"Counters":[]}`),
 		"GET sys/host-info":     {403, `{"errors":["permission denied"]}`},
-		"GET sys/in-flight-req": ok(`not JSON`),
+		"GET sys/in-flight-req": OK(`not JSON`),
 	})
-	term := newTerminal(t, server)
+	term := NewTerminal(t, server)
 	out := filepath.Join(t.TempDir(), "bundle")
-	got := term.run("debug", "-duration=1s", "-interval=1s", "-metrics-interval=1s", "-output="+out,
+	got := term.Run("debug", "-duration=1s", "-interval=1s", "-metrics-interval=1s", "-output="+out,
 		"-target=server-status", "-target=metrics", "-target=host", "-target=requests")
-	if got.code != 0 || !strings.Contains(got.stdout, "Success! Bundle written to: "+out+".tar.gz\n") {
+	if got.Code != 0 || !strings.Contains(got.Stdout, "Success! Bundle written to: "+out+".tar.gz\n") {
 		t.Fatalf("%+v", got)
 	}
 	if info, err := os.Stat(out + ".tar.gz"); err != nil || info.Mode().Perm() != 0o600 {
@@ -43,7 +43,7 @@ func TestDebug(t *testing.T) {
 	for _, e := range index.Errors {
 		missing[e.Target] = true
 	}
-	if !missing["host"] || !missing["requests"] || len(missing) != 2 || index.VaultAddress != server.url {
+	if !missing["host"] || !missing["requests"] || len(missing) != 2 || index.VaultAddress != server.URL {
 		t.Errorf("index %+v", index)
 	}
 	var status []struct {
@@ -54,11 +54,11 @@ func TestDebug(t *testing.T) {
 		t.Errorf("server_status.json: %v %s", err, files["bundle/server_status.json"])
 	}
 	if files["bundle/metrics.json"] == nil || files["bundle/host_info.json"] != nil {
-		t.Errorf("files %v", sortedKeys(files))
+		t.Errorf("files %v", SortedKeys(files))
 	}
 
 	for _, args := range [][]string{{"-target=passwords"}, {"-interval=1ms"}, {"-duration=1s"}, {"-output=" + out + ".tar.gz", "-duration=0"}} {
-		if got := term.run(append([]string{"debug"}, args...)...); got.code != 1 {
+		if got := term.Run(append([]string{"debug"}, args...)...); got.Code != 1 {
 			t.Errorf("%v: %+v", args, got)
 		}
 	}

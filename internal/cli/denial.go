@@ -25,10 +25,10 @@ func shortenDenials(message string) string {
 
 		reasons := strings.ReplaceAll(cmp.Or(match[4], match[5], "denied"), "\n\t* ", ", ")
 		if namespace != "" {
-			status += ", namespace " + printable(namespace)
+			status += ", namespace " + Printable(namespace)
 		}
 
-		line := printable(reasons) + " (HTTP " + status + ")"
+		line := Printable(reasons) + " (HTTP " + status + ")"
 		if strings.HasPrefix(message, long) {
 			line = "Error: " + line
 		}

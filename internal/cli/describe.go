@@ -12,15 +12,15 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// isInterceptedRequest reports whether err holds a request that -output-curl-string or -output-policy intercepted.
-func isInterceptedRequest(err error) bool {
+// IsInterceptedRequest reports whether err holds a request that -output-curl-string or -output-policy intercepted.
+func IsInterceptedRequest(err error) bool {
 	var curl *api.OutputStringError
 	var policy *api.OutputPolicyError
 	return errors.As(err, &curl) || errors.As(err, &policy)
 }
 
 // printInterceptedRequest prints the intercepted request in err. It returns any other error unchanged.
-func printInterceptedRequest(ctx context.Context, c *call, err error) error {
+func printInterceptedRequest(ctx context.Context, c *Call, err error) error {
 	var text string
 	if curl, ok := errors.AsType[*api.OutputStringError](err); ok {
 		text, err = curlCommand(c, curl)
@@ -30,15 +30,15 @@ func printInterceptedRequest(ctx context.Context, c *call, err error) error {
 		return err
 	}
 	if err != nil {
-		return usagef("Error describing the request: %w", err)
+		return Usagef("Error describing the request: %w", err)
 	}
 
-	c.println(text)
+	c.Println(text)
 	return nil
 }
 
 // curlCommand replaces the client library's version, which does not quote "&" in the URL or "$" in headers.
-func curlCommand(c *call, r *api.OutputStringError) (string, error) {
+func curlCommand(c *Call, r *api.OutputStringError) (string, error) {
 	body, err := r.BodyBytes()
 	if err != nil {
 		return "", err
@@ -49,7 +49,7 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 		return "", err
 	}
 
-	tls := c.options.tls
+	tls := c.Options.TLS
 	words := []string{"curl"}
 	if tls.Insecure {
 		words = append(words, "--insecure")
@@ -70,7 +70,7 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 		}
 	}
 
-	for _, name := range sortedKeys(r.Header) {
+	for _, name := range SortedKeys(r.Header) {
 		for _, value := range r.Header[name] {
 			switch line := name + ": " + value; {
 			case name == api.AuthHeaderName:
@@ -83,8 +83,8 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 		}
 	}
 
-	if c.upload != "" {
-		words = append(words, "--data-binary", singleQuoted("@"+c.upload))
+	if c.Upload != "" {
+		words = append(words, "--data-binary", singleQuoted("@"+c.Upload))
 	} else if len(body) > 0 {
 		words = append(words, "-d", singleQuoted(string(body)))
 	}
@@ -98,19 +98,19 @@ func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 
 func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'"'"'`) + "'" }
 
-// policyRule is one path block of a policy.
-type policyRule struct {
-	path         string
-	capabilities []string
+// PolicyRule is one path block of a policy.
+type PolicyRule struct {
+	Path         string
+	Capabilities []string
 }
 
-func (r policyRule) String() string {
-	return fmt.Sprintf("path %q {\n  capabilities = [\"%s\"]\n}", r.path, strings.Join(r.capabilities, `", "`))
+func (r PolicyRule) String() string {
+	return fmt.Sprintf("path %q {\n  capabilities = [\"%s\"]\n}", r.Path, strings.Join(r.Capabilities, `", "`))
 }
 
-// alsoNeeds records a later request of this command for -output-policy, which stops at the first request.
-func alsoNeeds(c *call, path string, capabilities ...string) {
-	c.laterRules = append(c.laterRules, policyRule{path, capabilities})
+// AlsoNeeds records a later request of this command for -output-policy, which stops at the first request.
+func AlsoNeeds(c *Call, path string, capabilities ...string) {
+	c.laterRules = append(c.laterRules, PolicyRule{path, capabilities})
 }
 
 var (
@@ -124,7 +124,7 @@ var (
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )
 
-func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (string, error) {
+func policyFor(ctx context.Context, c *Call, request *api.OutputPolicyError) (string, error) {
 	text, err := request.HCLString()
 	if err != nil {
 		return text, err
@@ -134,16 +134,16 @@ func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (st
 		return text, nil
 	}
 
-	first := policyRule{match[1], strings.Split(match[2], `", "`)}
-	if !slices.Contains(first.capabilities, "sudo") && needsSudo(ctx, c, first.path) {
-		first.capabilities = append(first.capabilities, "sudo")
+	first := PolicyRule{match[1], strings.Split(match[2], `", "`)}
+	if !slices.Contains(first.Capabilities, "sudo") && needsSudo(ctx, c, first.Path) {
+		first.Capabilities = append(first.Capabilities, "sudo")
 	}
 
 	var later strings.Builder
 	for _, rule := range c.laterRules {
-		if rule.path == first.path {
-			missing := slices.DeleteFunc(rule.capabilities, func(name string) bool { return slices.Contains(first.capabilities, name) })
-			first.capabilities = append(first.capabilities, missing...)
+		if rule.Path == first.Path {
+			missing := slices.DeleteFunc(rule.Capabilities, func(name string) bool { return slices.Contains(first.Capabilities, name) })
+			first.Capabilities = append(first.Capabilities, missing...)
 		} else {
 			later.WriteString("\n" + rule.String())
 		}
@@ -151,11 +151,11 @@ func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (st
 	return first.String() + later.String(), nil
 }
 
-func needsSudo(ctx context.Context, c *call, path string) bool {
+func needsSudo(ctx context.Context, c *Call, path string) bool {
 	if !pkiSudoPaths.MatchString(path) {
 		return sudoPaths.MatchString(path)
 	}
 
-	client, err := c.client()
-	return err == nil && mountType(ctx, client, path) == "pki"
+	client, err := c.Client()
+	return err == nil && MountType(ctx, client, path) == "pki"
 }

@@ -44,7 +44,7 @@ func humanDuration(d time.Duration) string {
 	return text
 }
 
-func humanSeconds(n int) string { return humanDuration(time.Duration(n) * time.Second) }
+func HumanSeconds(n int) string { return humanDuration(time.Duration(n) * time.Second) }
 
 // isDurationField tells the fields whose numbers Vault prints as durations in tables.
 func isDurationField(name string) bool {

@@ -32,22 +32,22 @@ type editor struct {
 
 // newEditor creates the directory. Until close, Ctrl-C neither cancels the command nor kills the process: editors use that key.
 func newEditor(sys IO) (*editor, error) {
-	command := cmp.Or(strings.TrimSpace(sys.env("VISUAL")), strings.TrimSpace(sys.env("EDITOR")))
+	command := cmp.Or(strings.TrimSpace(sys.Env("VISUAL")), strings.TrimSpace(sys.Env("EDITOR")))
 	if command == "" && sys.ReadPassword == nil {
-		return nil, usagef("There is no terminal for vi: set VISUAL or EDITOR to an editor that needs none.")
+		return nil, Usagef("There is no terminal for vi: set VISUAL or EDITOR to an editor that needs none.")
 	}
 	if _, err := exec.LookPath(command); err == nil { // a path may have unquoted spaces
-		command = quote(command)
+		command = ShellQuote(command)
 	}
 
 	dir, err := createEditorDir(sys)
 	if err != nil {
-		return nil, usagef("Error creating a private directory: %w. Set TMPDIR to a writable directory.", err)
+		return nil, Usagef("Error creating a private directory: %w. Set TMPDIR to a writable directory.", err)
 	}
 
 	e := &editor{sys: sys, command: cmp.Or(command, "vi"), dir: dir, ignored: make(chan os.Signal, 1)}
-	if sys.resetInterrupt != nil {
-		sys.resetInterrupt()
+	if sys.ResetInterrupt != nil {
+		sys.ResetInterrupt()
 	}
 	signal.Notify(e.ignored, os.Interrupt, syscall.SIGQUIT, syscall.SIGPIPE) // the editor would inherit signal.Ignore
 	return e, nil
@@ -56,7 +56,7 @@ func newEditor(sys IO) (*editor, error) {
 // createEditorDir prefers the file systems that are in memory.
 func createEditorDir(sys IO) (string, error) {
 	const pattern = "vault-edit-"
-	for _, parent := range []string{sys.env("XDG_RUNTIME_DIR"), "/dev/shm"} {
+	for _, parent := range []string{sys.Env("XDG_RUNTIME_DIR"), "/dev/shm"} {
 		if !filepath.IsAbs(parent) {
 			continue
 		}
@@ -64,14 +64,14 @@ func createEditorDir(sys IO) (string, error) {
 			return dir, nil
 		}
 	}
-	return os.MkdirTemp(sys.env("TMPDIR"), pattern)
+	return os.MkdirTemp(sys.Env("TMPDIR"), pattern)
 }
 
 func (e *editor) path() string { return filepath.Join(e.dir, editorFileName) }
 
 func (e *editor) write(text string) error {
 	if err := atomicfile.Write(e.path(), []byte(text), 0o600); err != nil {
-		return usagef("Error writing the file to edit: %w. To use another directory, set XDG_RUNTIME_DIR.", err)
+		return Usagef("Error writing the file to edit: %w. To use another directory, set XDG_RUNTIME_DIR.", err)
 	}
 	return nil
 }
@@ -89,12 +89,12 @@ func (e *editor) open(ctx context.Context) ([]byte, error) {
 		cmd.Stdout = e.sys.Stderr
 	}
 	if err := cmd.Run(); err != nil {
-		return nil, usagef("Nothing was written, because the editor %q failed: %w. VISUAL or EDITOR selects the editor.", e.command, err)
+		return nil, Usagef("Nothing was written, because the editor %q failed: %w. VISUAL or EDITOR selects the editor.", e.command, err)
 	}
 
 	content, err := os.ReadFile(e.path())
 	if err != nil {
-		return nil, usagef("Error reading the edited file: %w", err)
+		return nil, Usagef("Error reading the edited file: %w", err)
 	}
 	return content, nil
 }
@@ -118,7 +118,7 @@ func (e *editor) keepFile() string {
 func (e *editor) close() {
 	defer signal.Stop(e.ignored)
 	if err := e.removeFiles(); err != nil {
-		e.sys.complain(ansiYellow, "WARNING! Delete "+shellWord(e.dir)+", which may still contain the secret: "+err.Error())
+		e.sys.Warn("WARNING! Delete " + ShellWord(e.dir) + ", which may still contain the secret: " + err.Error())
 	}
 }
 

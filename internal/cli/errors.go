@@ -16,71 +16,71 @@ import (
 
 // Exit codes. `status` and `operator init -status` give 2 a meaning of their own.
 const (
-	exitOK      = 0
-	exitUsage   = 1 // the command line, a local file or the terminal is at fault
-	exitAPI     = 2 // the server could not be reached, refused, or has no such thing
-	exitUnknown = 127
+	ExitOK      = 0
+	ExitUsage   = 1 // the command line, a local file or the terminal is at fault
+	ExitAPI     = 2 // the server could not be reached, refused, or has no such thing
+	ExitUnknown = 127
 )
 
-// failure is an error with the exit code it earns. A nil err ends the command silently.
-type failure struct {
-	code int
-	err  error
+// Error is an error with the exit code it earns. A nil err ends the command silently.
+type Error struct {
+	Code int
+	Err  error
 }
 
-func (f *failure) Error() string {
-	if f.err == nil {
-		return fmt.Sprintf("exit %d", f.code)
+func (f *Error) Error() string {
+	if f.Err == nil {
+		return fmt.Sprintf("exit %d", f.Code)
 	}
-	return f.err.Error()
+	return f.Err.Error()
 }
 
-func (f *failure) Unwrap() error { return f.err }
+func (f *Error) Unwrap() error { return f.Err }
 
-// usagef is a fault on this side: exit code 1.
-func usagef(format string, args ...any) error {
-	return &failure{exitUsage, fmt.Errorf(format, args...)}
+// Usagef is a fault on this side: exit code 1.
+func Usagef(format string, args ...any) error {
+	return &Error{ExitUsage, fmt.Errorf(format, args...)}
 }
 
-// answerf is a fault of the server's answer that is no API error, such as a missing value: exit code 2.
-func answerf(format string, args ...any) error {
-	return &failure{exitAPI, fmt.Errorf(format, args...)}
+// Responsef is a fault of the server's answer that is no API error, such as a missing value: exit code 2.
+func Responsef(format string, args ...any) error {
+	return &Error{ExitAPI, fmt.Errorf(format, args...)}
 }
 
-// apiError says what was attempted and why the server did not do it: exit code 2.
-func apiError(attempt string, err error) error {
+// APIError says what was attempted and why the server did not do it: exit code 2.
+func APIError(attempt string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var already *failure
+	var already *Error
 	if errors.As(err, &already) {
 		return err
 	}
-	return &failure{exitAPI, fmt.Errorf("%s: %w", attempt, err)}
+	return &Error{ExitAPI, fmt.Errorf("%s: %w", attempt, err)}
 }
 
-// silent ends the command with code and no further text.
-func silent(code int) error { return &failure{code: code} }
+// Silent ends the command with code and no further text.
+func Silent(code int) error { return &Error{Code: code} }
 
-// report prints err and returns the exit code.
-func report(sys IO, err error) int {
+// Report prints err and returns the exit code.
+func Report(sys IO, err error) int {
 	if err == nil {
-		return exitOK
+		return ExitOK
 	}
-	code := exitAPI
-	var failed *failure
+	code := ExitAPI
+	var failed *Error
 	if errors.As(err, &failed) {
-		code = failed.code
-		if failed.err == nil {
+		code = failed.Code
+		if failed.Err == nil {
 			return code
 		}
 	}
-	sys.complain(ansiRed, err.Error()+hint(err))
+	sys.Complain(err.Error() + Hint(err))
 	return code
 }
 
-// hint says what to do about the errors that everybody meets on the first day.
-func hint(err error) string {
+// Hint says what to do about the errors that everybody meets on the first day.
+func Hint(err error) string {
 	address, ca := "-address or VAULT_ADDR", "-ca-cert or VAULT_CACERT"
 	if _, isOldServer := errors.AsType[mirror.OldServerError](err); isOldServer {
 		address, ca = "-from", "-from-ca-cert or VAULT_FROM_CACERT"
@@ -112,20 +112,20 @@ type anonymous struct{ error }
 
 func (a anonymous) Unwrap() error { return a.error }
 
-// isStatus tells that the server answered with one of the codes.
-func isStatus(err error, codes ...int) bool {
+// IsStatus tells that the server answered with one of the codes.
+func IsStatus(err error, codes ...int) bool {
 	var refused *api.ResponseError
 	return errors.As(err, &refused) && slices.Contains(codes, refused.StatusCode)
 }
 
-// exitDifferent keeps a difference apart from exitUsage, until diffExitCode translates both.
-const exitDifferent = -1
+// ExitDifferent keeps a difference apart from exitUsage, until diffExitCode translates both.
+const ExitDifferent = -1
 
 func diffExitCode(code int) int {
 	switch code {
-	case exitOK:
+	case ExitOK:
 		return 0
-	case exitDifferent:
+	case ExitDifferent:
 		return 1
 	}
 	return 2

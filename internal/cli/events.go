@@ -13,19 +13,19 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func eventsGroup() *command {
-	return &command{
-		name: "events", synopsis: "Subscribe to events",
-		help: "The server publishes an event for each change.",
-		sub:  []*command{eventsSubscribeCommand()},
+func EventsGroup() *Command {
+	return &Command{
+		Name: "events", Synopsis: "Subscribe to events",
+		Help: "The server publishes an event for each change.",
+		Sub:  []*Command{eventsSubscribeCommand()},
 	}
 }
 
-func eventsSubscribeCommand() *command {
-	return &command{
-		name: "subscribe", synopsis: "Print events as they happen",
-		usage: "[options] TYPE", min: 1, max: 1, output: plain,
-		help: `
+func eventsSubscribeCommand() *Command {
+	return &Command{
+		Name: "subscribe", Synopsis: "Print events as they happen",
+		Usage: "[options] TYPE", Min: 1, Max: 1, Output: Plain,
+		Help: `
 Prints one line of JSON for each event that matches TYPE, until you interrupt the command. In TYPE, "*" is a
 wildcard.
 
@@ -35,14 +35,14 @@ wildcard.
 The token needs the read capability on sys/events/subscribe/TYPE, and the subscribe capability on the paths of the
 events. The command exits with an error if it misses events, for example during a failover. In that case, read the
 watched paths again and resubscribe.`,
-		setup: func(f *flag.FlagSet) action {
-			var timeout ttl
-			var namespaces list
+		Setup: func(f *flag.FlagSet) Action {
+			var timeout TTL
+			var namespaces List
 			var filter string
 			f.Var(&timeout, "timeout", "Stop after this long. 0 means no timeout.")
 			f.Var(&namespaces, "namespaces", "Also print events from the child namespaces that match this `pattern`. May be repeated.")
 			f.StringVar(&filter, "filter", "", "Print only events that match this expression. The expression can use event_type, operation, source_plugin_mount, data_path and namespace.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				query := url.Values{"json": {"true"}, "namespaces": namespaces}
 				if filter != "" {
 					query.Set("filter", filter)
@@ -52,20 +52,20 @@ watched paths again and resubscribe.`,
 					ctx, cancel = context.WithTimeout(ctx, timeout.Duration)
 					defer cancel()
 				}
-				err := subscribe(ctx, c, client, strings.TrimPrefix(c.args[0], "/"), query)
+				err := subscribe(ctx, c, client, strings.TrimPrefix(c.Args[0], "/"), query)
 				if ctx.Err() != nil {
 					return nil // it was to stop
 				}
-				return apiError("Error subscribing to events", err)
-			}).action()
+				return APIError("Error subscribing to events", err)
+			}).Action()
 		},
 	}
 }
 
 // subscribe prints events until there are no more.
-func subscribe(ctx context.Context, c *call, client *api.Client, kind string, query url.Values) error {
+func subscribe(ctx context.Context, c *Call, client *api.Client, kind string, query url.Values) error {
 	path := "sys/events/subscribe/" + kind
-	if c.options.curl || c.options.policy {
+	if c.Options.Curl || c.Options.Policy {
 		_, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
 		return err
 	}

@@ -36,8 +36,8 @@ func TestEventsSubscribe(t *testing.T) {
 		conn.Close(websocket.StatusServiceRestart, "another node is active")
 	}))
 	t.Cleanup(s.Close)
-	term := newTerminal(t, &fakeServer{t: t, url: s.URL})
-	term.env["VAULT_TOKEN"] = "hvs.x"
+	term := NewTerminal(t, &FakeServer{T: t, URL: s.URL})
+	term.Env["VAULT_TOKEN"] = "hvs.x"
 	const both = "{\"id\":\"1\"}\n{\"id\":\"2\"}\n"
 	for _, tc := range []struct {
 		args           []string
@@ -55,13 +55,13 @@ func TestEventsSubscribe(t *testing.T) {
 		{[]string{}, 1, "", "An argument is missing. Usage: vault events subscribe [options] TYPE\n", ""},
 	} {
 		asked = nil
-		got := term.run(append([]string{"events", "subscribe"}, tc.args...)...)
-		if got.code != tc.code || got.stdout != tc.stdout || got.stderr != tc.stderr || strings.Join(asked, "\n") != tc.asked {
-			t.Errorf("%q: exit %d\n%s\n%s\nasked %q", tc.args, got.code, got.stdout, got.stderr, asked)
+		got := term.Run(append([]string{"events", "subscribe"}, tc.args...)...)
+		if got.Code != tc.code || got.Stdout != tc.stdout || got.Stderr != tc.stderr || strings.Join(asked, "\n") != tc.asked {
+			t.Errorf("%q: exit %d\n%s\n%s\nasked %q", tc.args, got.Code, got.Stdout, got.Stderr, asked)
 		}
 	}
-	if got := term.run("events", "subscribe", "-output-policy", "kv-v2/data-write"); got.code != 0 ||
-		!strings.Contains(got.stdout, `path "sys/events/subscribe/kv-v2/data-write"`) || !strings.Contains(got.stdout, `"read"`) {
+	if got := term.Run("events", "subscribe", "-output-policy", "kv-v2/data-write"); got.Code != 0 ||
+		!strings.Contains(got.Stdout, `path "sys/events/subscribe/kv-v2/data-write"`) || !strings.Contains(got.Stdout, `"read"`) {
 		t.Errorf("-output-policy: %+v", got)
 	}
 }

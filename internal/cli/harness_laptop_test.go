@@ -8,67 +8,67 @@ import (
 	"testing"
 )
 
-// laptop is a terminal that starts with no variable but HOME.
-type laptop struct {
-	*terminal
-	t *testing.T
+// Laptop is a terminal that starts with no variable but HOME.
+type Laptop struct {
+	*Terminal
+	T *testing.T
 }
 
-// with returns another terminal with more variables.
-func (l laptop) with(variables ...string) laptop {
-	env := maps.Clone(l.env)
+// With returns another terminal with more variables.
+func (l Laptop) With(variables ...string) Laptop {
+	env := maps.Clone(l.Env)
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
 		env[name] = value
 	}
-	return laptop{&terminal{env: env}, l.t}
+	return Laptop{&Terminal{Env: env}, l.T}
 }
 
-// expect runs a command line, checks its exit code and output, and returns stdout.
-func (l laptop) expect(code int, line string, parts ...string) string {
-	l.t.Helper()
-	got := l.run(strings.Fields(line)...)
-	if got.code != code {
-		l.t.Errorf("%s: want exit code %d, got %+v", line, code, got)
+// Expect runs a command line, checks its exit code and output, and returns stdout.
+func (l Laptop) Expect(code int, line string, parts ...string) string {
+	l.T.Helper()
+	got := l.Run(strings.Fields(line)...)
+	if got.Code != code {
+		l.T.Errorf("%s: want exit code %d, got %+v", line, code, got)
 	}
 	for _, part := range parts {
-		if !strings.Contains(got.stdout+got.stderr, part) {
-			l.t.Errorf("%s: want %q, got %+v", line, part, got)
+		if !strings.Contains(got.Stdout+got.Stderr, part) {
+			l.T.Errorf("%s: want %q, got %+v", line, part, got)
 		}
 	}
-	return strings.TrimSpace(got.stdout)
+	return strings.TrimSpace(got.Stdout)
 }
 
-func (l laptop) expectToken(flags, want string) {
-	l.t.Helper()
-	if got := l.expect(0, "print token "+flags); got != want {
-		l.t.Errorf("the token with %q and %v is %q, want %q", flags, l.env, got, want)
+func (l Laptop) ExpectToken(flags, want string) {
+	l.T.Helper()
+	if got := l.Expect(0, "print token "+flags); got != want {
+		l.T.Errorf("the token with %q and %v is %q, want %q", flags, l.Env, got, want)
 	}
 }
 
-func (l laptop) writeFile(name, content string) string {
-	l.t.Helper()
-	path := filepath.Join(l.env["HOME"], name)
+func (l Laptop) WriteFile(name, content string) string {
+	l.T.Helper()
+	path := filepath.Join(l.Env["HOME"], name)
 	if err := os.WriteFile(path, []byte(content), 0o700); err != nil {
-		l.t.Fatal(err)
+		l.T.Fatal(err)
 	}
 	return path
 }
 
-// export sets variables for the CLI and for the client library, which reads the process's environment.
-func (l laptop) export(t *testing.T, variables map[string]string) laptop {
-	shell := laptop{l.with().terminal, t}
+// Export sets variables for the CLI and for the client library, which reads the process's environment.
+func (l Laptop) Export(t *testing.T, variables map[string]string) Laptop {
+	shell := Laptop{l.With().Terminal, t}
 	for name, value := range variables {
 		t.Setenv(name, value)
-		shell.env[name] = value
+		shell.Env[name] = value
 	}
 	return shell
 }
 
-func newLaptop(t *testing.T) laptop {
-	return laptop{&terminal{env: map[string]string{"HOME": t.TempDir()}}, t}
+func NewLaptop(t *testing.T) Laptop {
+	return Laptop{&Terminal{Env: map[string]string{"HOME": t.TempDir()}}, t}
 }
 
-func serveLookups(t *testing.T) *fakeServer {
-	return serve(t, map[string]answer{"GET auth/token/lookup-self": ok(`{"data":{"ttl":1}}`)})
+func ServeLookups(t *testing.T) *FakeServer {
+	return Serve(t, map[string]Response{"GET auth/token/lookup-self": OK(`{"data":{"ttl":1}}`)})
 }

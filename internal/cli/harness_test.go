@@ -19,43 +19,50 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) { testenv.Main(m) }
+// NewTable returns the command table. Main sets it, because a group's own tests cannot import the package that imports the group.
+var NewTable func(Build) *Command
 
-// fakeServer answers requests with canned JSON and remembers what it was asked.
-type fakeServer struct {
-	t       *testing.T
-	url     string
-	answers map[string]answer // "PUT secret/data/app"; a query is part of the key only if a key has one
+// Main runs a package's tests. Call it from the external test package, with commands.Table.
+func Main(m *testing.M, table func(Build) *Command) {
+	NewTable = table
+	testenv.Main(m)
+}
+
+// FakeServer answers requests with canned JSON and remembers what it was asked.
+type FakeServer struct {
+	T         *testing.T
+	URL       string
+	Responses map[string]Response // "PUT secret/data/app"; a query is part of the key only if a key has one
 
 	mu   sync.Mutex
-	seen []seenRequest
+	Seen []seenRequest
 }
 
-type answer struct {
-	status int
-	body   string
+type Response struct {
+	Status int
+	Body   string
 }
 
-func ok(body string) answer { return answer{200, body} }
+func OK(body string) Response { return Response{200, body} }
 
-var noContent = answer{204, ""}
+var NoContent = Response{204, ""}
 
 type seenRequest struct {
-	line   string // "PUT secret/data/app?version=2"
-	body   string
-	header http.Header
+	Line   string // "PUT secret/data/app?version=2"
+	Body   string
+	Header http.Header
 }
 
-func serve(t *testing.T, answers map[string]answer) *fakeServer {
+func Serve(t *testing.T, answers map[string]Response) *FakeServer {
 	t.Helper()
-	f := &fakeServer{t: t, answers: answers}
+	f := &FakeServer{T: t, Responses: answers}
 	s := httptest.NewServer(f)
 	t.Cleanup(s.Close)
-	f.url = s.URL
+	f.URL = s.URL
 	return f
 }
 
-func (f *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *FakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	line := r.Method + " " + strings.TrimPrefix(r.URL.Path, "/v1/")
 	full := line
@@ -63,155 +70,155 @@ func (f *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		full += "?" + r.URL.RawQuery
 	}
 	f.mu.Lock()
-	f.seen = append(f.seen, seenRequest{full, strings.TrimSpace(string(body)), r.Header})
+	f.Seen = append(f.Seen, seenRequest{full, strings.TrimSpace(string(body)), r.Header})
 	f.mu.Unlock()
-	got, found := f.answers[full]
+	got, found := f.Responses[full]
 	if !found {
-		got, found = f.answers[line]
+		got, found = f.Responses[line]
 	}
 	if !found {
-		got = answer{404, `{"errors":[]}`}
+		got = Response{404, `{"errors":[]}`}
 	}
 	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(got.status)
-	_, _ = io.WriteString(w, got.body)
+	w.WriteHeader(got.Status)
+	_, _ = io.WriteString(w, got.Body)
 }
 
-// lines are the requests as "METHOD path body", the mount look-ups of kv left out.
-func (f *fakeServer) lines() []string {
+// Lines are the requests as "METHOD path body", the mount look-ups of kv left out.
+func (f *FakeServer) Lines() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var lines []string
-	for _, s := range f.seen {
-		if !strings.Contains(s.line, "sys/internal/ui/mounts/") {
-			lines = append(lines, strings.TrimSpace(s.line+" "+s.body))
+	for _, s := range f.Seen {
+		if !strings.Contains(s.Line, "sys/internal/ui/mounts/") {
+			lines = append(lines, strings.TrimSpace(s.Line+" "+s.Body))
 		}
 	}
 	return lines
 }
 
-func (f *fakeServer) last() seenRequest {
+func (f *FakeServer) Last() seenRequest {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.seen) == 0 {
-		f.t.Fatal("the server saw no request")
+	if len(f.Seen) == 0 {
+		f.T.Fatal("the server saw no request")
 	}
-	return f.seen[len(f.seen)-1]
+	return f.Seen[len(f.Seen)-1]
 }
 
-// terminal is one run of the program: what it is given, and where its home is.
-type terminal struct {
-	env      map[string]string
-	stdin    string
-	password *string // what is typed when asked; nil is no terminal
-	outIsTTY bool
-	errIsTTY bool
-	programs map[string]Program
+// Terminal is one run of the program: what it is given, and where its home is.
+type Terminal struct {
+	Env      map[string]string
+	Stdin    string
+	Password *string // what is typed when asked; nil is no terminal
+	OutIsTTY bool
+	ErrIsTTY bool
+	Programs map[string]Program
 }
 
-type result struct {
-	code           int
-	stdout, stderr string
+type Result struct {
+	Code           int
+	Stdout, Stderr string
 }
 
-func newTerminal(t *testing.T, server *fakeServer) *terminal {
+func NewTerminal(t *testing.T, server *FakeServer) *Terminal {
 	env := map[string]string{"HOME": t.TempDir(), "VAULT_TOKEN": "root-token"}
 	if server != nil {
-		env["VAULT_ADDR"] = server.url
+		env["VAULT_ADDR"] = server.URL
 	}
-	return &terminal{env: env}
+	return &Terminal{Env: env}
 }
 
-func (term *terminal) run(args ...string) result {
+func (term *Terminal) Run(args ...string) Result {
 	var stdout, stderr bytes.Buffer
 	sys := IO{
-		Stdin:  strings.NewReader(term.stdin),
+		Stdin:  strings.NewReader(term.Stdin),
 		Stdout: &stdout,
 		Stderr: &stderr,
 		LookupEnv: func(name string) (string, bool) {
-			value, found := term.env[name]
+			value, found := term.Env[name]
 			return value, found
 		},
-		OutIsTerminal: term.outIsTTY,
-		ErrIsTerminal: term.errIsTTY,
+		OutIsTerminal: term.OutIsTTY,
+		ErrIsTerminal: term.ErrIsTTY,
 	}
-	if term.password != nil {
+	if term.Password != nil {
 		sys.ReadPassword = func(context.Context) ([]byte, error) {
-			if *term.password == "^C" {
+			if *term.Password == "^C" {
 				return nil, errors.New("interrupted")
 			}
-			return []byte(*term.password), nil
+			return []byte(*term.Password), nil
 		}
 	}
 	build := Build{API: "1.21.0", Version: "1.2.3", Revision: "abc123", Date: "2026-01-02T03:04:05Z"}
-	code := Run(context.Background(), append([]string{"/usr/local/bin/vault"}, args...), sys, Commands(build), term.programs)
-	return result{code, stdout.String(), stderr.String()}
+	code := Run(context.Background(), append([]string{"/usr/local/bin/vault"}, args...), sys, NewTable(build), term.Programs)
+	return Result{code, stdout.String(), stderr.String()}
 }
 
-func (term *terminal) tokenPath() string { return filepath.Join(term.env["HOME"], ".vault-token") }
+func (term *Terminal) TokenPath() string { return filepath.Join(term.Env["HOME"], ".vault-token") }
 
-// goldenCase is one command line against canned answers: what it prints, asks of the server and returns.
-type goldenCase struct {
-	name    string
-	args    []string
-	stdin   string
-	answers map[string]answer
-	code    int
-	stdout  string
-	stderr  string   // exact if not empty; must be empty if it is
-	sent    []string // nil is unchecked
+// GoldenCase is one command line against canned answers: what it prints, asks of the server and returns.
+type GoldenCase struct {
+	Name      string
+	Args      []string
+	Stdin     string
+	Responses map[string]Response
+	Code      int
+	Stdout    string
+	Stderr    string   // exact if not empty; must be empty if it is
+	Sent      []string // nil is unchecked
 }
 
-func runGolden(t *testing.T, cases []goldenCase) {
+func RunGolden(t *testing.T, cases []GoldenCase) {
 	t.Helper()
 	for _, tc := range cases {
-		name := tc.name
+		name := tc.Name
 		if name == "" {
-			name = strings.Join(tc.args, " ")
+			name = strings.Join(tc.Args, " ")
 		}
 		t.Run(name, func(t *testing.T) {
-			server := serve(t, tc.answers)
-			term := newTerminal(t, server)
-			term.stdin = tc.stdin
-			got := term.run(tc.args...)
-			if got.code != tc.code {
-				t.Errorf("exit code %d, want %d", got.code, tc.code)
+			server := Serve(t, tc.Responses)
+			term := NewTerminal(t, server)
+			term.Stdin = tc.Stdin
+			got := term.Run(tc.Args...)
+			if got.Code != tc.Code {
+				t.Errorf("exit code %d, want %d", got.Code, tc.Code)
 			}
-			expect := strings.NewReplacer("{url}", server.url)
-			if want := expect.Replace(tc.stdout); got.stdout != want {
-				t.Errorf("stdout:\n%s\nwant:\n%s", got.stdout, want)
+			expect := strings.NewReplacer("{url}", server.URL)
+			if want := expect.Replace(tc.Stdout); got.Stdout != want {
+				t.Errorf("stdout:\n%s\nwant:\n%s", got.Stdout, want)
 			}
-			if want := expect.Replace(tc.stderr); got.stderr != want {
-				t.Errorf("stderr:\n%s\nwant:\n%s", got.stderr, want)
+			if want := expect.Replace(tc.Stderr); got.Stderr != want {
+				t.Errorf("stderr:\n%s\nwant:\n%s", got.Stderr, want)
 			}
-			if tc.sent == nil {
+			if tc.Sent == nil {
 				return
 			}
-			if lines := server.lines(); strings.Join(lines, "\n") != strings.Join(tc.sent, "\n") {
-				t.Errorf("sent:\n%s\nwant:\n%s", strings.Join(lines, "\n"), strings.Join(tc.sent, "\n"))
+			if lines := server.Lines(); strings.Join(lines, "\n") != strings.Join(tc.Sent, "\n") {
+				t.Errorf("sent:\n%s\nwant:\n%s", strings.Join(lines, "\n"), strings.Join(tc.Sent, "\n"))
 			}
 		})
 	}
 }
 
-// takeRequests returns the requests since the last call, without repetitions.
-func (f *fakeServer) takeRequests() []string {
+// TakeRequests returns the requests since the last call, without repetitions.
+func (f *FakeServer) TakeRequests() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	var requests []string
-	for _, r := range f.seen {
-		header := r.header.Clone()
+	for _, r := range f.Seen {
+		header := r.Header.Clone()
 		header.Del("Content-Type") // has a random boundary
-		requests = append(requests, fmt.Sprint(r.line, header))
+		requests = append(requests, fmt.Sprint(r.Line, header))
 	}
-	f.seen = nil
+	f.Seen = nil
 	slices.Sort(requests)
 	return slices.Compact(requests)
 }
 
-// clientOf returns a client of a server that has only the given responses, by path.
-func clientOf(t *testing.T, responses map[string]string) *api.Client {
+// ClientOf returns a client of a server that has only the given responses, by path.
+func ClientOf(t *testing.T, responses map[string]string) *api.Client {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, exists := responses[strings.TrimPrefix(r.URL.Path, "/v1/")]
 		if !exists {

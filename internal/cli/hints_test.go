@@ -6,11 +6,11 @@ import (
 )
 
 func TestHintsOnATerminal(t *testing.T) {
-	denied := answer{403, `{"errors":["permission denied"]}`}
-	server := serve(t, map[string]answer{
-		"GET sys/internal/ui/mounts/secret": ok(`{"data":{"path":"secret/","options":{"version":"2"}}}`),
+	denied := Response{403, `{"errors":["permission denied"]}`}
+	server := Serve(t, map[string]Response{
+		"GET sys/internal/ui/mounts/secret": OK(`{"data":{"path":"secret/","options":{"version":"2"}}}`),
 		"GET sys/internal/ui/mounts/hidden": {403, `{"errors":["preflight capability check returned 403"]}`},
-		"GET secret/metadata/team":          ok(`{"data":{"keys":["a"]}}`),
+		"GET secret/metadata/team":          OK(`{"data":{"keys":["a"]}}`),
 		"GET expired":                       {403, `{"errors":["permission denied, invalid token"]}`},
 
 		"GET secret/data/$x": denied, "GET secret/metadata/x": denied, "PUT x": denied, "DELETE x": denied,
@@ -31,11 +31,11 @@ func TestHintsOnATerminal(t *testing.T) {
 		"kv get secret":                                "vault kv list secret/",
 		"kv get -mount=secret none":                    "No value found at secret/data/none",
 	} {
-		term := newTerminal(t, server)
-		script := term.run(strings.Fields(line)...)
-		term.errIsTTY, term.outIsTTY, term.env["NO_COLOR"] = true, true, "1"
-		got := term.run(strings.Fields(line)...)
-		if !strings.HasSuffix(got.stderr, ends+"\n") || got.code != script.code || got.stdout != "" || strings.Contains(script.stderr, " run") {
+		term := NewTerminal(t, server)
+		script := term.Run(strings.Fields(line)...)
+		term.ErrIsTTY, term.OutIsTTY, term.Env["NO_COLOR"] = true, true, "1"
+		got := term.Run(strings.Fields(line)...)
+		if !strings.HasSuffix(got.Stderr, ends+"\n") || got.Code != script.Code || got.Stdout != "" || strings.Contains(script.Stderr, " run") {
 			t.Errorf("%s: a terminal gets %+v, and a script %+v; want %q", line, got, script, ends)
 		}
 	}

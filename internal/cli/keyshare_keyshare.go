@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// promptShares prompts for threshold key shares. label is a format string that takes the share's number and the threshold.
-func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
+// Prompt prompts for threshold key shares. label is a format string that takes the share's number and the threshold.
+func Prompt(ctx context.Context, c *Call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {
-		key, err := c.secretInput(ctx, fmt.Sprintf(label, n+1, threshold))
+		key, err := c.SecretInput(ctx, fmt.Sprintf(label, n+1, threshold))
 		if err != nil {
 			return nil, err
 		}
@@ -21,14 +21,14 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 	return keys, nil
 }
 
-func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
+func ParsePiped(text string) ([]string, error) { return Parse(text, "on stdin") }
 
-// parseKeys extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of
+// Parse extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of
 // "operator init" or "operator rekey" in any format. Error messages use location to say where the text came from.
 // Recovery keys are accepted too, because a migration away from an auto seal turns them into unseal keys.
-func parseKeys(text, location string) ([]string, error) {
-	if isKit(text) {
-		return kitShares(text, location)
+func Parse(text, location string) ([]string, error) {
+	if IsKit(text) {
+		return KitShares(text, location)
 	}
 
 	var response map[string]json.RawMessage
@@ -45,7 +45,7 @@ func parseKeys(text, location string) ([]string, error) {
 		return keys, nil
 	}
 	if strings.Contains(text, "{") {
-		return nil, usagef("The JSON %s is malformed or has no keys. "+
+		return nil, Usagef("The JSON %s is malformed or has no keys. "+
 			"Give the unchanged output of 'operator init', or one key per line", location)
 	}
 	return strings.Fields(text), nil

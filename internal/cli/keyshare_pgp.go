@@ -9,10 +9,10 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-func pgpKeys(files []string) ([]string, error) {
+func PGPKeys(files []string) ([]string, error) {
 	var keys []string
 	for _, file := range files {
-		key, err := pgpKey(file)
+		key, err := PgpKey(file)
 		if err != nil {
 			return nil, err
 		}
@@ -21,18 +21,18 @@ func pgpKeys(files []string) ([]string, error) {
 	return keys, nil
 }
 
-// pgpKey reads a PGP public key as the API takes it: base64 of the binary form. A file may hold that, or the
+// PgpKey reads a PGP public key as the API takes it: base64 of the binary form. A file may hold that, or the
 // binary form itself; an armoured key is sent on for the server to judge.
-func pgpKey(file string) (string, error) {
+func PgpKey(file string) (string, error) {
 	if strings.HasPrefix(file, "keybase:") {
-		return "", usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and pass the file name", file)
+		return "", Usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and pass the file name", file)
 	}
 	content, err := os.ReadFile(strings.TrimPrefix(file, "@"))
 	if err != nil {
-		return "", usagef("Error reading PGP key: %w", err)
+		return "", Usagef("Error reading PGP key: %w", err)
 	}
 	if len(bytes.TrimSpace(content)) == 0 {
-		return "", usagef("Error reading PGP key: %s is empty", file)
+		return "", Usagef("Error reading PGP key: %s is empty", file)
 	}
 	if text, err := usertext.Decode(content); err == nil { // else it is the binary form, or has a comment in another encoding
 		content = []byte(strings.TrimSpace(usertext.Lines(text)))

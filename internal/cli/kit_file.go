@@ -57,17 +57,17 @@ func (f kitFile) secrets() (secrets []map[string]string, valid bool) {
 
 // keys returns the file's password and shares.
 // Those of current take precedence if the file's are missing or truncated, or if the file is another cluster's.
-func (f kitFile) keys(current recoveryKit) kitKeys {
+func (f kitFile) keys(current recoveryKit) KitKeys {
 	if current.Shares != nil && f.hasOtherUnsealKey(current) {
-		return current.kitKeys
+		return current.KitKeys
 	}
 
-	keys, _ := parseKitKeys(string(f))
+	keys, _ := ParseKitKeys(string(f))
 	if strings.HasPrefix(current.Password, keys.Password) {
 		keys.Password = current.Password
 	}
 	if strings.HasPrefix(strings.Join(current.Shares, " "), strings.Join(keys.Shares, " ")) {
-		keys.Shares, keys.otherThreshold = current.Shares, false
+		keys.Shares, keys.OtherThreshold = current.Shares, false
 	}
 	return keys
 }
@@ -100,7 +100,7 @@ func (f kitFile) problems(current recoveryKit) []string {
 	last := secrets[len(secrets)-1]
 	both := maps.Clone(last)
 	maps.Copy(both, current.secret)
-	for _, name := range sortedKeys(both) {
+	for _, name := range SortedKeys(both) {
 		value, inFile := last[name]
 		want, inCluster := current.secret[name]
 		switch {
@@ -116,7 +116,7 @@ func (f kitFile) problems(current recoveryKit) []string {
 		}
 	}
 
-	written, _ := parseKitKeys(string(f))
+	written, _ := ParseKitKeys(string(f))
 	if known := f.keys(current); known.Password != written.Password || !slices.Equal(known.Shares, written.Shares) {
 		problems = append(problems, "It lacks the password or key shares, which this pod keeps for only an hour.")
 	}

@@ -34,17 +34,17 @@ func TestKitAsKeyFile(t *testing.T) {
 		"rerun":           full + bare,
 		"rekeyed":         strings.ReplaceAll(full, a, strings.Repeat("c", 66)) + full,
 		"from a terminal": strings.ReplaceAll("Waiting...\n"+full+"\x1b[33mChecking...\n", "\n", "\r\n"),
-		"with messages":   full + messagePrefix + "request " + strings.Repeat("R", 44),
+		"with messages":   full + MessagePrefix + "request " + strings.Repeat("R", 44),
 		"appended value":  full + "  TOKEN: " + strings.Repeat("T", 44),
 		"on one line":     releasedKit("# Key shares: " + a + ", " + b),
 		"pasted":          bare + "# Unseal Key 1: " + a + "\nUnseal Key 2: " + b,
 	} {
-		if got, err := parsePipedKeys(text); err != nil || !slices.Equal(got, []string{a, b}) {
+		if got, err := ParsePiped(text); err != nil || !slices.Equal(got, []string{a, b}) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
 
-	if _, err := parsePipedKeys(bare); err == nil || !strings.Contains(err.Error(), "no key shares") {
+	if _, err := ParsePiped(bare); err == nil || !strings.Contains(err.Error(), "no key shares") {
 		t.Errorf("a kit without shares: %v", err)
 	}
 }
@@ -82,17 +82,17 @@ func FuzzRewriteKit(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		current := recoveryKit{header: "kind: Secret", secret: map[string]string{"BACKUP_URL": strings.ToValidUTF8(text, "")}}
 		kitFile(text).problems(current)
-		current.kitKeys = kitFile(text).keys(current)
+		current.KitKeys = kitFile(text).keys(current)
 
 		var file strings.Builder
-		fmt.Fprint(&commentWriter{out: &file}, text)
+		fmt.Fprint(&CommentWriter{Out: &file}, text)
 		file.WriteString(current.render())
-		fmt.Fprint(&commentWriter{out: &file}, text)
+		fmt.Fprint(&CommentWriter{Out: &file}, text)
 
 		if problems := kitFile(file.String()).problems(current); problems != nil {
 			t.Errorf("%q in:\n%s", problems, &file)
 		}
-		if keys, _ := parseKitKeys(file.String()); keys.Password != current.Password || !slices.Equal(keys.Shares, current.Shares) {
+		if keys, _ := ParseKitKeys(file.String()); keys.Password != current.Password || !slices.Equal(keys.Shares, current.Shares) {
 			t.Errorf("got %v from:\n%s", keys, &file)
 		}
 	})

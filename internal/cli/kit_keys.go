@@ -9,40 +9,40 @@ import (
 )
 
 const (
-	passwordLabel   = "Password of the user admin:"
-	sharesLabel     = "Key shares"
-	unknownPassword = "(unchanged: write it here)"
+	PasswordLabel   = "Password of the user admin:"
+	SharesLabel     = "Key shares"
+	UnknownPassword = "(unchanged: write it here)"
 )
 
-func isKit(text string) bool {
+func IsKit(text string) bool {
 	return strings.Contains(text, "STRONGROOM RECOVERY KIT") || strings.Contains(text, "stringData:")
 }
 
-// kitShares returns a kit's key shares, without the values in its Secret that look like shares.
-func kitShares(text, location string) ([]string, error) {
-	keys, _ := parseKitKeys(text)
+// KitShares returns a kit's key shares, without the values in its Secret that look like shares.
+func KitShares(text, location string) ([]string, error) {
+	keys, _ := ParseKitKeys(text)
 	if len(keys.Shares) == 0 {
-		return nil, usagef("The recovery kit %s has no key shares. "+
+		return nil, Usagef("The recovery kit %s has no key shares. "+
 			"Add them as comments below its line \"# Key shares\", or give them without the kit", location)
 	}
 	return keys.Shares, nil
 }
 
-// parseKitKeys returns the last password and the last list of shares in a file of kits, and whether earlier ones differ.
+// ParseKitKeys returns the last password and the last list of shares in a file of kits, and whether earlier ones differ.
 // It does not need valid YAML, because earlier releases mixed messages into the kit, and people edit it.
-func parseKitKeys(text string) (keys kitKeys, conflict bool) {
+func ParseKitKeys(text string) (keys KitKeys, conflict bool) {
 	secretEntry := regexp.MustCompile(`^\s+[A-Z][A-Z0-9_]*:`)
 
-	var lists []kitKeys
+	var lists []KitKeys
 	inList := false
 	for line := range strings.Lines(usertext.Lines(text)) {
 		content := strings.TrimSpace(strings.TrimLeft(strings.TrimSpace(line), "#"))
 		words := strings.Join(strings.Fields(content), " ")
 
 		switch {
-		case strings.HasPrefix(words, passwordLabel):
+		case strings.HasPrefix(words, PasswordLabel):
 			_, password, _ := strings.Cut(content, ":")
-			password = strings.TrimSpace(commentText(strings.ReplaceAll(password, unknownPassword, "")))
+			password = strings.TrimSpace(CommentText(strings.ReplaceAll(password, UnknownPassword, "")))
 			if password == "" {
 				continue
 			}
@@ -51,12 +51,12 @@ func parseKitKeys(text string) (keys kitKeys, conflict bool) {
 			}
 			keys.Password = password
 			continue
-		case strings.HasPrefix(words, sharesLabel):
-			lists = append(lists, kitKeys{otherThreshold: !strings.Contains(words, "any three")})
+		case strings.HasPrefix(words, SharesLabel):
+			lists = append(lists, KitKeys{OtherThreshold: !strings.Contains(words, "any three")})
 			inList = true
-		case strings.HasPrefix(line, messagePrefix), strings.Contains(line, "://"), secretEntry.MatchString(line):
+		case strings.HasPrefix(line, MessagePrefix), strings.Contains(line, "://"), secretEntry.MatchString(line):
 			continue // messages, URLs and the Secret's values can look like shares
-		case isKit(words): // the next kit begins
+		case IsKit(words): // the next kit begins
 			inList = false
 		}
 
@@ -73,18 +73,17 @@ func parseKitKeys(text string) (keys kitKeys, conflict bool) {
 		if keys.Shares != nil && !slices.Equal(keys.Shares, list.Shares) {
 			conflict = true
 		}
-		keys.earlierShares = append(keys.earlierShares, keys.Shares...)
-		keys.Shares, keys.otherThreshold = list.Shares, list.otherThreshold
+		keys.EarlierShares = append(keys.EarlierShares, keys.Shares...)
+		keys.Shares, keys.OtherThreshold = list.Shares, list.OtherThreshold
 	}
 	return keys, conflict
 }
 
-// kitKeys are known only to the run that created them.
-type kitKeys struct {
+// KitKeys are known only to the run that created them.
+type KitKeys struct {
 	Shares   []string `json:"shares"`
 	Password string   `json:"password"`
 
-	otherThreshold bool // the shares come from a kit that does not say "any three"
-
-	earlierShares []string // of the kit's lists before that of Shares
+	OtherThreshold bool     `json:"-"` // the shares come from a kit that does not say "any three"
+	EarlierShares  []string `json:"-"` // of the kit's lists before that of Shares
 }

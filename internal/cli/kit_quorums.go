@@ -11,12 +11,12 @@ import (
 // maxGappedQuorums bounds the requests for quorums that skip shares. It allows any three of two lists of five.
 const maxGappedQuorums = 200
 
-// candidateQuorums returns sets of threshold different shares, the likeliest first. Only the server can tell which are
+// CandidateQuorums returns sets of threshold different shares, the likeliest first. Only the server can tell which are
 // current, and people append to a kit, so the last run comes first. After the runs come sets that skip ever more shares.
-func candidateQuorums(shares []string, threshold int) (quorums [][]string) {
+func CandidateQuorums(shares []string, threshold int) (quorums [][]string) {
 	var distinct []string
 	for i, share := range shares {
-		isRepeatedLater := slices.ContainsFunc(shares[i+1:], func(other string) bool { return sameShare(share, other) })
+		isRepeatedLater := slices.ContainsFunc(shares[i+1:], func(other string) bool { return SameShare(share, other) })
 		if !isRepeatedLater {
 			distinct = append(distinct, share)
 		}
@@ -62,17 +62,17 @@ func combinations(items []string, n int) iter.Seq[[]string] {
 	}
 }
 
-// sameShare ignores the encoding, because a rekey's JSON output has each share in both.
-func sameShare(a, b string) bool {
-	decoded := decodeKitShare(a)
+// SameShare ignores the encoding, because a rekey's JSON output has each share in both.
+func SameShare(a, b string) bool {
+	decoded := DecodeKitShare(a)
 	if decoded == nil {
 		return a == b
 	}
-	return subtle.ConstantTimeCompare(decoded, decodeKitShare(b)) == 1
+	return subtle.ConstantTimeCompare(decoded, DecodeKitShare(b)) == 1
 }
 
-// decodeKitShare returns nil unless the share is in hexadecimal or base64.
-func decodeKitShare(share string) []byte {
+// DecodeKitShare returns nil unless the share is in hexadecimal or base64.
+func DecodeKitShare(share string) []byte {
 	if decoded, err := hex.DecodeString(share); err == nil {
 		return decoded
 	}

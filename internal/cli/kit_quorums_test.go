@@ -15,7 +15,7 @@ func TestCandidateQuorums(t *testing.T) {
 			shares = append(shares, fmt.Sprintf("%02x", i))
 		}
 
-		quorums := candidateQuorums(shares, c.threshold)
+		quorums := CandidateQuorums(shares, c.threshold)
 		if len(quorums) != c.want {
 			t.Fatalf("%+v: got %d", c, len(quorums))
 		}

@@ -10,16 +10,16 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func kvGroup() *command {
-	return &command{
-		name: "kv", synopsis: "Store and read key/value secrets",
-		help: `
+func KVGroup() *Command {
+	return &Command{
+		Name: "kv", Synopsis: "Store and read key/value secrets",
+		Help: `
 Stores secrets as keys and values. KV version 2 also keeps old versions. To identify a secret, pass -mount and the
 secret's path within the mount. Alternatively, pass one path that starts with the mount:
 
     $ {program} kv put -mount=secret app password=s3cret
     $ {program} kv get secret/app`,
-		sub: []*command{
+		Sub: []*Command{
 			kvCopyCommand(), kvDeleteCommand(), kvDestroyCommand(), kvDiffCommand(), kvEditCommand(),
 			kvEnableVersioningCommand(), kvGetCommand(), kvListCommand(), kvMetadataGroup(), kvMoveCommand(),
 			kvPatchCommand(), kvPutCommand(), kvRollbackCommand(), kvStaleCommand(), kvUndeleteCommand(),
@@ -34,17 +34,17 @@ type kvSection struct {
 }
 
 // kvText lays out the path and sections of a secret, each under a centred heading.
-func kvText(c *call, pathTitle, path string, sections ...kvSection) string {
+func kvText(c *Call, pathTitle, path string, sections ...kvSection) string {
 	var parts []string
 	if path != "" {
-		path = c.outName(path)
+		path = c.OutName(path)
 		parts = append(parts, heading(pathTitle, len(path))+"\n"+path)
 	}
 
 	for _, section := range sections {
 		width := len("Key")
 		for key := range section.data {
-			width = max(width, len([]rune(c.outName(key))))
+			width = max(width, len([]rune(c.OutName(key))))
 		}
 		parts = append(parts, heading(section.title, width+len("    Value"))+"\n"+rawTable(c, section.data))
 	}
@@ -52,21 +52,21 @@ func kvText(c *call, pathTitle, path string, sections ...kvSection) string {
 }
 
 // rawTable is mapTable without readable durations: what a person stored is shown as it is.
-func rawTable(c *call, data map[string]any) string {
+func rawTable(c *Call, data map[string]any) string {
 	rows := make([]string, 0, len(data))
-	for _, key := range sortedKeys(data) {
-		rows = append(rows, row(c.outName(key), data[key]))
+	for _, key := range SortedKeys(data) {
+		rows = append(rows, Row(c.OutName(key), data[key]))
 	}
-	return keyValue(rows...)
+	return KeyValue(rows...)
 }
 
 // versions reads the -versions flag.
-func versions(texts list) ([]int, error) {
+func versions(texts List) ([]int, error) {
 	numbers := make([]int, 0, len(texts))
 	for _, text := range texts {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return nil, usagef("Invalid version %q: a version is an integer, starting at 1", text)
+			return nil, Usagef("Invalid version %q: a version is an integer, starting at 1", text)
 		}
 		numbers = append(numbers, n)
 	}
@@ -74,85 +74,85 @@ func versions(texts list) ([]int, error) {
 }
 
 // kvRequest is the body of a command that works on one secret.
-type kvRequest func(ctx context.Context, c *call, client *api.Client, target kvTarget) error
+type kvRequest func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error
 
 // on resolves the first argument and hands it to the body.
-func (r kvRequest) on(mount *string) action {
-	return request(func(ctx context.Context, c *call, client *api.Client) error {
-		target, err := resolveKV(ctx, c, client, *mount, c.args[0])
+func (r kvRequest) on(mount *string) Action {
+	return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+		target, err := ResolveKV(ctx, c, client, *mount, c.Args[0])
 		if err != nil {
 			return err
 		}
-		if target.key == "" {
-			return adviseOnFolder(ctx, c, client, target, usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.mount))
+		if target.Key == "" {
+			return adviseOnFolder(ctx, c, client, target, Usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.Mount))
 		}
 		return r(ctx, c, client, target)
-	}).action()
+	}).Action()
 }
 
-func kvEnableVersioningCommand() *command {
-	return &command{
-		name: "enable-versioning", synopsis: "Upgrade an engine to version 2", activity: "Upgrading the engine",
-		usage: "[options] MOUNT", min: 1, max: 1, output: formatted,
-		help: "Upgrades a KV engine from version 1 to version 2, which keeps old versions of secrets. This cannot be undone.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			path := mountPath(c.args[0])
+func kvEnableVersioningCommand() *Command {
+	return &Command{
+		Name: "enable-versioning", Synopsis: "Upgrade an engine to version 2", Activity: "Upgrading the engine",
+		Usage: "[options] MOUNT", Min: 1, Max: 1, Output: Formatted,
+		Help: "Upgrades a KV engine from version 1 to version 2, which keeps old versions of secrets. This cannot be undone.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			path := MountPath(c.Args[0])
 			change := api.TuneMountConfigInput{Options: &map[string]string{"version": "2"}}
-			if err := client.Sys().TuneMountAllowNilWithContext(ctx, cleanPath(path), change); err != nil {
-				return apiError("Error tuning secrets engine "+c.errName(path), err)
+			if err := client.Sys().TuneMountAllowNilWithContext(ctx, CleanPath(path), change); err != nil {
+				return APIError("Error tuning secrets engine "+c.ErrName(path), err)
 			}
-			c.printf("Success! Tuned the secrets engine at: %s", c.outName(path))
+			c.Printf("Success! Tuned the secrets engine at: %s", c.OutName(path))
 			return nil
 		}),
 	}
 }
 
-func kvListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List the secrets in a folder",
-		usage: "[options] PATH", max: 1, output: formatted,
-		help: `
+func kvListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List the secrets in a folder",
+		Usage: "[options] PATH", Max: 1, Output: Formatted,
+		Help: `
 Lists the keys below a path. A key that ends in a slash is a folder. Values are not shown.
 
     $ {cmd} -mount=secret apps/
     $ {cmd} -recursive secret/`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
-			var p page
-			mountFlag(f, &mount)
-			p.declare(f)
+			var p Page
+			MountFlag(f, &mount)
+			p.Declare(f)
 			recursive := f.Bool("recursive", false, "List the secrets in all subfolders too. The token needs only the list capability. "+
 				"Folders that it cannot list are reported, and the exit code is then 2.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				arg := ""
-				if len(c.args) > 0 {
-					arg = c.args[0]
+				if len(c.Args) > 0 {
+					arg = c.Args[0]
 				} else if mount == "" {
-					return usagef("Name a path to list, such as secret/, or pass -mount")
+					return Usagef("Name a path to list, such as secret/, or pass -mount")
 				}
 				if *recursive {
 					return listKVTree(ctx, c, client, mount, arg, p)
 				}
-				target, err := resolveKV(ctx, c, client, mount, arg)
+				target, err := ResolveKV(ctx, c, client, mount, arg)
 				if err != nil {
 					return err
 				}
-				path := target.path("metadata")
-				secret, err := p.list(ctx, c, client, path)
+				path := target.Path("metadata")
+				secret, err := p.List(ctx, c, client, path)
 				if err != nil {
-					return apiError("Error listing "+c.errName(path), err)
+					return APIError("Error listing "+c.ErrName(path), err)
 				}
-				return c.printKeys(secret, path)
-			}).action()
+				return c.PrintKeys(secret, path)
+			}).Action()
 		},
 	}
 }
 
-func kvGetCommand() *command {
-	return &command{
-		name: "get", synopsis: "Print a secret",
-		usage: "[options] KEY", min: 1, max: 1, output: envFormatted,
-		help: `
+func kvGetCommand() *Command {
+	return &Command{
+		Name: "get", Synopsis: "Print a secret",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: EnvFormatted,
+		Help: `
 Prints a secret. Use -field to print only one value, and -version to print an older version.
 
     $ {cmd} -mount=secret app
@@ -166,29 +166,29 @@ nothing to stdout. Check the exit code before you use the output:
 
     $ (umask 077; {cmd} -format=env secret/app > .env.new) && mv .env.new .env
     $ vars=$({cmd} -format=env secret/app) && eval "$vars"`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
 			var version int
-			var snapshot snapshotID
-			mountFlag(f, &mount)
-			snapshot.registerFlags(f)
+			var snapshot SnapshotID
+			MountFlag(f, &mount)
+			snapshot.RegisterFlags(f)
 			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
-			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
+			return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
 				if err := checkEnvFlags(c, target, version); err != nil {
 					return err
 				}
 
-				path := target.path("data")
+				path := target.Path("data")
 				var query map[string][]string
-				if target.v2 && version > 0 {
+				if target.V2 && version > 0 {
 					query = map[string][]string{"version": {strconv.Itoa(version)}}
 				}
-				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(query, c, path))
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.AddTo(query, c, path))
 				if err != nil {
-					return apiError("Error reading "+c.errName(path), err)
+					return APIError("Error reading "+c.ErrName(path), err)
 				}
 				if secret == nil {
-					return adviseOnFolder(ctx, c, client, target, answerf("No value found at %s", c.errName(path)))
+					return adviseOnFolder(ctx, c, client, target, Responsef("No value found at %s", c.ErrName(path)))
 				}
 				return printKVSecret(c, secret, target)
 			}).on(&mount)
@@ -197,28 +197,28 @@ nothing to stdout. Check the exit code before you use the output:
 }
 
 // printKVSecret prints the answer to kv get.
-func printKVSecret(c *call, secret *api.Secret, target kvTarget) error {
+func printKVSecret(c *Call, secret *api.Secret, target KVTarget) error {
 	if secret.WrapInfo != nil {
-		return c.printSecret(secret)
+		return c.PrintSecret(secret)
 	}
 	data, path := secret.Data, ""
-	if target.v2 {
+	if target.V2 {
 		data, _ = secret.Data["data"].(map[string]any)
-		path = target.path("data")
+		path = target.Path("data")
 	}
-	if c.options.format == "env" {
-		return printEnv(c, data, target.path("data"))
+	if c.Options.Format == "env" {
+		return printEnv(c, data, target.Path("data"))
 	}
-	if c.options.field != "" {
-		if target.v2 && data == nil {
-			return answerf("No data found at %s", c.errName(path))
+	if c.Options.Field != "" {
+		if target.V2 && data == nil {
+			return Responsef("No data found at %s", c.ErrName(path))
 		}
-		return c.printField(&api.Secret{Data: data}, c.options.field)
+		return c.PrintField(&api.Secret{Data: data}, c.Options.Field)
 	}
-	c.warnings(secret.Warnings)
-	return c.print(secret, func() string {
+	c.Warnings(secret.Warnings)
+	return c.Print(secret, func() string {
 		var sections []kvSection
-		if metadata, ok := secret.Data["metadata"].(map[string]any); target.v2 && ok {
+		if metadata, ok := secret.Data["metadata"].(map[string]any); target.V2 && ok {
 			sections = append(sections, kvSection{"Metadata", metadata})
 		}
 		if data != nil { // a deleted version has metadata only
@@ -230,7 +230,7 @@ func printKVSecret(c *call, secret *api.Secret, target kvTarget) error {
 
 // notAllowed are the answers of a server, or of a policy, that does not take PATCH.
 func notAllowed(err error) bool {
-	return isStatus(err, http.StatusForbidden, http.StatusMethodNotAllowed)
+	return IsStatus(err, http.StatusForbidden, http.StatusMethodNotAllowed)
 }
 
 // heading centres title over width columns, as Vault does over the parts of a KV secret.

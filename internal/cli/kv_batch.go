@@ -59,18 +59,18 @@ func forEachKVPath[R any](ctx context.Context, names []string, work func(name st
 	workers.Wait()
 
 	if stopped != nil && ctx.Err() != nil {
-		return answerf("Interrupted before the command finished")
+		return Responsef("Interrupted before the command finished")
 	}
-	return apiError("Stopped", stopped)
+	return APIError("Stopped", stopped)
 }
 
 // affectsAllPaths reports whether continuing is pointless, as with a sealed server, an expired token or an interrupt.
 func affectsAllPaths(err error) bool {
-	_, isOwnCheck := errors.AsType[*failure](err)
+	_, isOwnCheck := errors.AsType[*Error](err)
 	if err == nil || isOwnCheck {
 		return false
 	}
-	return !isPathDenied(err) && !isStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusRequestURITooLong)
+	return !isPathDenied(err) && !IsStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusRequestURITooLong)
 }
 
 func isPathDenied(err error) bool {
@@ -86,17 +86,17 @@ func kvErrorLine(err error) string {
 		reason = strings.TrimPrefix(reason, "1 error occurred: * ")
 		text = strings.Replace(text, response.Error(), fmt.Sprintf("%s (HTTP %d)", reason, response.StatusCode), 1)
 	}
-	return printable(text)
+	return Printable(text)
 }
 
 // reportPathErrors prints the errors of single paths. It returns an error if there are any.
-func reportPathErrors(c *call, errs []error) error {
+func reportPathErrors(c *Call, errs []error) error {
 	if len(errs) == 0 {
 		return nil
 	}
 
 	for _, err := range errs {
-		c.complain(ansiRed, "Error: "+kvErrorLine(err))
+		c.Complain("Error: " + kvErrorLine(err))
 	}
-	return answerf("The result is incomplete: %s could not be read", countOf(len(errs), "path"))
+	return Responsef("The result is incomplete: %s could not be read", CountOf(len(errs), "path"))
 }

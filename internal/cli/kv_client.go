@@ -37,7 +37,7 @@ func (e unknownOutcomeError) Error() string {
 // kvClient sends the requests of commands that work on many secrets. It is safe for concurrent use.
 type kvClient struct {
 	logical *api.Logical
-	status  *statusLine
+	status  *StatusLine
 	turn    sync.RWMutex // see retryRateLimited
 }
 
@@ -45,14 +45,14 @@ type kvClient struct {
 type kvWriteKey struct{}
 
 // newKVClient refuses the options that apply only to a single request, and replaces client's retry policy.
-func newKVClient(c *call, client *api.Client) (*kvClient, error) {
-	switch o := c.options; {
-	case o.curl, o.policy:
-		return nil, usagef("This command sends many requests: leave out -output-curl-string and -output-policy")
-	case o.wrapTTL.Duration != 0:
-		return nil, usagef("This command cannot wrap its responses: leave out -wrap-ttl, and unset VAULT_WRAP_TTL")
-	case !slices.Contains([]string{"table", "json", "yaml"}, o.format):
-		return nil, usagef("This command does not support -format=%s: use table, json or yaml", o.format)
+func newKVClient(c *Call, client *api.Client) (*kvClient, error) {
+	switch o := c.Options; {
+	case o.Curl, o.Policy:
+		return nil, Usagef("This command sends many requests: leave out -output-curl-string and -output-policy")
+	case o.WrapTTL.Duration != 0:
+		return nil, Usagef("This command cannot wrap its responses: leave out -wrap-ttl, and unset VAULT_WRAP_TTL")
+	case !slices.Contains([]string{"table", "json", "yaml"}, o.Format):
+		return nil, Usagef("This command does not support -format=%s: use table, json or yaml", o.Format)
 	}
 
 	client.SetCheckRetry(func(ctx context.Context, resp *http.Response, err error) (bool, error) {
@@ -61,9 +61,9 @@ func newKVClient(c *call, client *api.Client) (*kvClient, error) {
 		if isWrite || isRateLimited {
 			return false, nil
 		}
-		return mayRetry(ctx, resp, err)
+		return MayRetry(ctx, resp, err)
 	})
-	return &kvClient{logical: client.Logical(), status: c.statusLine}, nil
+	return &kvClient{logical: client.Logical(), status: c.StatusLine}, nil
 }
 
 // get returns a response's data, or nil if the engine has nothing at path.
@@ -84,7 +84,7 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 	if resp != nil {
 		defer resp.Body.Close()
 	}
-	notFound := isStatus(err, http.StatusNotFound)
+	notFound := IsStatus(err, http.StatusNotFound)
 	if err != nil && !notFound {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 	case body.Data != nil:
 		return body.Data, nil
 	case len(reasons) > 0:
-		return nil, errors.New(printable(strings.Join(reasons, " ")))
+		return nil, errors.New(Printable(strings.Join(reasons, " ")))
 	case notFound && body.Errors != nil:
 		return nil, nil
 	}

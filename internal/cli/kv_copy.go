@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func kvCopyCommand() *command {
-	return &command{
-		name: "cp", synopsis: "Copy a secret or folder", activity: "Copying", status: statusEarly,
-		usage: "[options] SOURCE TARGET", min: 2, max: 2, output: formatted,
-		help: `
+func kvCopyCommand() *Command {
+	return &Command{
+		Name: "cp", Synopsis: "Copy a secret or folder", Activity: "Copying", Status: StatusEarly,
+		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: Formatted,
+		Help: `
 Copies a secret's current version and custom metadata, also between mounts and KV versions. Old versions, deleted
 secrets and settings such as max_versions are not copied. A TARGET that ends in a slash is a folder. The second
 example copies dev/x to prod/x, whether or not prod/ exists:
@@ -27,15 +27,15 @@ so you can repeat an interrupted run. The token must be able to read the targets
 On KV version 2, the copy is a new version, written with check-and-set. A deleted target needs no -force. As with
 any write, versions beyond max_versions are destroyed. Version 1 has no check-and-set: the target is checked just
 before the write, so stop other writers first.`,
-		setup: func(f *flag.FlagSet) action { return (&kvCopy{activity: "Copying"}).setup(f) },
+		Setup: func(f *flag.FlagSet) Action { return (&kvCopy{activity: "Copying"}).setup(f) },
 	}
 }
 
-func kvMoveCommand() *command {
-	return &command{
-		name: "mv", synopsis: "Move a secret or folder", activity: "Moving", status: statusEarly,
-		usage: "[options] SOURCE TARGET", min: 2, max: 2, output: formatted,
-		help: `
+func kvMoveCommand() *Command {
+	return &Command{
+		Name: "mv", Synopsis: "Move a secret or folder", Activity: "Moving", Status: StatusEarly,
+		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: Formatted,
+		Help: `
 Copies as "{program} kv cp" does, reads each copy back, and then deletes its source. A new target also gets the
 source's settings, such as max_versions, if the token may read them. The period of delete_version_after starts
 again. A source is kept if it changed meanwhile, or if the copy would expire sooner. A secret that expires is not
@@ -50,7 +50,7 @@ until you destroy it with "{program} kv metadata delete".
 
 KV version 1 has no conditional delete. A write between the last check and the delete is lost:
 stop other writers first.`,
-		setup: func(f *flag.FlagSet) action { return (&kvCopy{activity: "Moving", move: true}).setup(f) },
+		Setup: func(f *flag.FlagSet) Action { return (&kvCopy{activity: "Moving", move: true}).setup(f) },
 	}
 }
 
@@ -61,30 +61,30 @@ type kvCopy struct {
 	move, force, dryRun bool
 }
 
-func (k *kvCopy) setup(f *flag.FlagSet) action {
+func (k *kvCopy) setup(f *flag.FlagSet) Action {
 	k.declare(f)
 	f.BoolVar(&k.force, "force", false,
 		"Overwrite targets that differ. KV version 2 keeps their old versions, up to max_versions. Version 1 keeps none.")
 	f.BoolVar(&k.dryRun, "dry-run", false,
 		"Print the plan, and change nothing. This does not check whether the token may write or delete, and may miss when a copy would expire.")
-	return request(k.run).action()
+	return Request(k.run).Action()
 }
 
-func (k *kvCopy) run(ctx context.Context, c *call, client *api.Client) error {
+func (k *kvCopy) run(ctx context.Context, c *Call, client *api.Client) error {
 	if err := k.resolve(ctx, c, client); err != nil {
 		return err
 	}
 	if k.source.equals(k.target) {
-		return usagef("The source and the target are both %s: choose another target", k.source)
+		return Usagef("The source and the target are both %s: choose another target", k.source)
 	}
 	if !k.recursive {
 		return k.transferAll(ctx, kvTree{names: []string{""}})
 	}
 
 	if k.source.contains(k.target) || k.target.contains(k.source) {
-		return usagef("The folders %s and %s overlap: go through a folder outside both", k.source, k.target)
+		return Usagef("The folders %s and %s overlap: go through a folder outside both", k.source, k.target)
 	}
-	tree, err := k.listArgument(ctx, c.args[0], k.source)
+	tree, err := k.listArgument(ctx, c.Args[0], k.source)
 	if err != nil {
 		return err
 	}
@@ -105,13 +105,13 @@ func (k *kvCopy) checkConflicts(ctx context.Context, tree kvTree) error {
 	plan := func(name string) (copyResult, error) { return asCopy.transfer(ctx, name, true) }
 	err := forEachKVPath(ctx, tree.names, plan, func(result copyResult, _ error) {
 		checked++
-		k.call.statusLine.set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.names)))
+		k.call.StatusLine.Set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.names)))
 		if result.Outcome == copyConflict {
 			conflicts = append(conflicts, result)
 		}
 	})
 	if err != nil {
-		return answerf("Nothing was changed. %w", err)
+		return Responsef("Nothing was changed. %w", err)
 	}
 	if len(conflicts) == 0 {
 		return nil
@@ -121,7 +121,7 @@ func (k *kvCopy) checkConflicts(ctx context.Context, tree kvTree) error {
 	for _, conflict := range conflicts {
 		report.add(conflict)
 	}
-	if err := k.call.print(report.results, func() string { return "Nothing was changed." }); err != nil {
+	if err := k.call.Print(report.results, func() string { return "Nothing was changed." }); err != nil {
 		return err
 	}
 	return errors.Join(reportPathErrors(k.call, tree.unlisted), report.err())
@@ -134,22 +134,22 @@ func (k *kvCopy) transferAll(ctx context.Context, tree kvTree) error {
 	stopped := forEachKVPath(ctx, tree.names, transfer, func(result copyResult, err error) {
 		lastErr = err
 		report.add(result)
-		k.call.statusLine.set(fmt.Sprintf("%s: %d of %d", k.activity, len(report.results), len(tree.names)))
+		k.call.StatusLine.Set(fmt.Sprintf("%s: %d of %d", k.activity, len(report.results), len(tree.names)))
 	})
 	for _, name := range tree.names[len(report.results):] {
 		report.add(k.pendingResult(name))
 	}
 
-	if err := k.call.print(report.results, func() string { return k.call.advice.rewrite(report.summary()) }); err != nil {
+	if err := k.call.Print(report.results, func() string { return k.call.Advice.Rewrite(report.summary()) }); err != nil {
 		return err
 	}
 	unlisted := reportPathErrors(k.call, tree.unlisted)
 	switch {
 	case stopped != nil:
-		k.call.complain(ansiYellow, "To continue, run the same command again.")
+		k.call.Warn("To continue, run the same command again.")
 		return stopped
 	case !k.recursive && lastErr != nil:
-		return answerf("Error: %w", lastErr)
+		return Responsef("Error: %w", lastErr)
 	}
 	if unlisted == nil && report.counts[copySkipped] == len(tree.names) {
 		return k.checkAlreadyMoved(ctx, tree)
@@ -159,7 +159,7 @@ func (k *kvCopy) transferAll(ctx context.Context, tree kvTree) error {
 
 // checkAlreadyMoved handles a folder that has only deleted secrets. That is an error, unless a finished move is being repeated.
 func (k *kvCopy) checkAlreadyMoved(ctx context.Context, tree kvTree) error {
-	allDeleted := answerf("No values found below %s: all its secrets were deleted or moved", k.source)
+	allDeleted := Responsef("No values found below %s: all its secrets were deleted or moved", k.source)
 	if !k.move {
 		return allDeleted
 	}
@@ -167,7 +167,7 @@ func (k *kvCopy) checkAlreadyMoved(ctx context.Context, tree kvTree) error {
 	for _, name := range tree.names {
 		target, err := k.client.read(ctx, k.target.child(name))
 		if err != nil || target.exists() {
-			return apiError("Error", err)
+			return APIError("Error", err)
 		}
 	}
 	return allDeleted

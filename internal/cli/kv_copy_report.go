@@ -36,7 +36,7 @@ func (k *kvCopy) pendingResult(name string) copyResult {
 	return copyResult{Source: k.source.child(name).name(), Target: k.target.child(name).name(), Outcome: copyPending, DryRun: k.dryRun}
 }
 
-func (r copyResult) line(format nameFormat) string {
+func (r copyResult) line(format NameFormat) string {
 	line := fmt.Sprintf("%-8s  %s -> %s", r.Outcome, format(r.Source), format(r.Target))
 	if r.Overwritten {
 		line += " (overwritten)"
@@ -60,17 +60,17 @@ func (r *copyReport) add(result copyResult) {
 	r.counts[result.Outcome]++
 
 	c := r.run.call
-	if !c.isTable() {
+	if !c.IsTable() {
 		return
 	}
 	if result.Outcome != copyUnchanged && result.Outcome != copyPending {
-		c.println(result.line(c.reportName))
+		c.Println(result.line(c.ReportName))
 	}
 	for _, warning := range result.Warnings {
-		c.complain(ansiYellow, "WARNING! "+warning)
+		c.Warn("WARNING! " + warning)
 	}
 	if result.Error != "" && r.run.recursive { // a single secret's error is the command's error
-		c.complain(ansiRed, "Error: "+result.Error)
+		c.Complain("Error: " + result.Error)
 	}
 }
 
@@ -105,7 +105,7 @@ func (r *copyReport) summary() string {
 		return "Dry run, nothing was changed: " + text
 	case r.run.source.v2 && r.counts[copyMoved] > 0:
 		return text + "\nEach moved source is still listed, with its metadata and old versions. " +
-			`To destroy it, run "` + r.run.call.words[0] + ` kv metadata delete".`
+			`To destroy it, run "` + r.run.call.Words[0] + ` kv metadata delete".`
 	case r.run.source.v2 && r.counts[copyCopied] > 0:
 		return text + "\nOld versions were not copied."
 	}
@@ -114,11 +114,11 @@ func (r *copyReport) summary() string {
 
 func (r *copyReport) err() error {
 	if n := r.counts[copyConflict]; n > 0 {
-		return answerf(`Found %s with different data. Compare with "%s kv diff", or add -force to overwrite`,
-			countOf(n, "target"), r.run.call.words[0])
+		return Responsef(`Found %s with different data. Compare with "%s kv diff", or add -force to overwrite`,
+			CountOf(n, "target"), r.run.call.Words[0])
 	}
 	if n := r.counts[copyFailed]; n > 0 {
-		return answerf("%d of %s failed. Fix the cause, and run the command again", n, countOf(len(r.results), "secret"))
+		return Responsef("%d of %s failed. Fix the cause, and run the command again", n, CountOf(len(r.results), "secret"))
 	}
 	return nil
 }

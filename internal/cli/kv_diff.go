@@ -11,22 +11,22 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func kvDiffCommand() *command {
-	return &command{
-		name: "diff", synopsis: "Compare two secrets or folders", activity: "Comparing", status: statusEarly,
-		usage: "[options] SOURCE TARGET", min: 2, max: 2, output: formatted, compares: true,
-		help: `
+func kvDiffCommand() *Command {
+	return &Command{
+		Name: "diff", Synopsis: "Compare two secrets or folders", Activity: "Comparing", Status: StatusEarly,
+		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: Formatted, Compares: true,
+		Help: `
 Lists the keys that are only in SOURCE (-), only in TARGET (+), or different (~). It compares the current versions,
 without their metadata. Types matter: 1 differs from "1". A deleted secret is treated as missing.
 
     $ {cmd} -recursive secret/dev/ secret/prod/
 
 The exit code is 0 for no differences, 1 for differences, and 2 for any error, including a missing SOURCE or TARGET.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var d kvDiff
 			d.declare(f)
 			f.BoolVar(&d.showValues, "values", false, "Also print the values that differ, as JSON. This reveals secrets.")
-			return request(d.run).action()
+			return Request(d.run).Action()
 		},
 	}
 }
@@ -70,7 +70,7 @@ type keyDifference struct {
 	Target *any     `json:"target_value,omitempty"`
 }
 
-func (d *kvDiff) run(ctx context.Context, c *call, client *api.Client) error {
+func (d *kvDiff) run(ctx context.Context, c *Call, client *api.Client) error {
 	if err := d.resolve(ctx, c, client); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (d *kvDiff) run(ctx context.Context, c *call, client *api.Client) error {
 	compare := func(name string) (*secretDifference, error) { return d.compare(ctx, name) }
 	err = forEachKVPath(ctx, tree.names, compare, func(difference *secretDifference, err error) {
 		compared++
-		c.statusLine.set(fmt.Sprintf("Comparing: %d of %d", compared, len(tree.names)))
+		c.StatusLine.Set(fmt.Sprintf("Comparing: %d of %d", compared, len(tree.names)))
 		if err != nil {
 			failures = append(failures, err)
 		} else if difference != nil {
@@ -96,17 +96,17 @@ func (d *kvDiff) run(ctx context.Context, c *call, client *api.Client) error {
 		return err
 	}
 	if !d.recursive && len(failures) > 0 {
-		return apiError("Error", failures[0])
+		return APIError("Error", failures[0])
 	}
 
-	if err := c.print(differences, func() string { return differencesText(differences, c.reportName) }); err != nil {
+	if err := c.Print(differences, func() string { return differencesText(differences, c.ReportName) }); err != nil {
 		return err
 	}
 	if err := reportPathErrors(c, failures); err != nil {
 		return err
 	}
 	if len(differences) > 0 {
-		return silent(exitDifferent)
+		return Silent(ExitDifferent)
 	}
 	return nil
 }
@@ -116,11 +116,11 @@ func (d *kvDiff) listBoth(ctx context.Context) (kvTree, error) {
 		return kvTree{names: []string{""}}, nil
 	}
 
-	source, err := d.listArgument(ctx, d.call.args[0], d.source)
+	source, err := d.listArgument(ctx, d.call.Args[0], d.source)
 	if err != nil {
 		return kvTree{}, err
 	}
-	target, err := d.listArgument(ctx, d.call.args[1], d.target)
+	target, err := d.listArgument(ctx, d.call.Args[1], d.target)
 	if err != nil {
 		return kvTree{}, err
 	}
@@ -157,7 +157,7 @@ func (d *kvDiff) compare(ctx context.Context, name string) (*secretDifference, e
 
 func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 	differences := []keyDifference{}
-	for _, key := range sortedUnion(sortedKeys(source), sortedKeys(target)) {
+	for _, key := range sortedUnion(SortedKeys(source), SortedKeys(target)) {
 		sourceValue, inSource := source[key]
 		targetValue, inTarget := target[key]
 		if inSource && inTarget && equalKVValues(sourceValue, targetValue) {
@@ -176,23 +176,23 @@ func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 	return differences
 }
 
-func differencesText(differences []*secretDifference, format nameFormat) string {
+func differencesText(differences []*secretDifference, format NameFormat) string {
 	signs := map[kvChange]string{kvAdded: "+", kvRemoved: "-", kvChanged: "~"}
 
-	var lines textLines
+	var lines Lines
 	for _, secret := range differences {
 		source, target := format(secret.Source), format(secret.Target)
 		switch secret.Change {
 		case kvAdded:
-			lines.add("Only in the target: %s", target)
+			lines.Add("Only in the target: %s", target)
 		case kvRemoved:
-			lines.add("Only in the source: %s", source)
+			lines.Add("Only in the source: %s", source)
 		default:
-			lines.add("%s and %s differ", source, target)
+			lines.Add("%s and %s differ", source, target)
 		}
 
 		for _, key := range secret.Keys {
-			lines.add("  %s %s%s", signs[key.Change], format(key.Key), key.valuesText())
+			lines.Add("  %s %s%s", signs[key.Change], format(key.Key), key.valuesText())
 		}
 	}
 	return lines.String()

@@ -13,11 +13,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func kvEditCommand() *command {
-	return &command{
-		name: "edit", synopsis: "Change a secret in your editor",
-		usage: "[options] KEY", min: 1, max: 1, output: fielded,
-		help: `
+func kvEditCommand() *Command {
+	return &Command{
+		Name: "edit", Synopsis: "Change a secret in your editor",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Fielded,
+		Help: `
 Opens a new or existing secret as JSON in $VISUAL, $EDITOR or vi, and stores it when the editor exits. An unchanged
 or emptied file writes nothing.
 
@@ -29,23 +29,23 @@ check-and-set, so a simultaneous write can be lost there.
 
 The file is private, and is removed afterwards. If your edits cannot be stored, the command keeps the file and names
 it. Closing the terminal discards them. Your editor may keep its own history, such as ~/.viminfo.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
-			mountFlag(f, &mount)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			MountFlag(f, &mount)
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				e, err := newKVEdit(ctx, c, client, mount)
 				if err != nil {
 					return err
 				}
 				return e.run(ctx)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // kvEdit is one run of kv edit.
 type kvEdit struct {
-	call   *call
+	call   *Call
 	client *api.Client
 	kv     *kvClient
 	target kvLocation
@@ -58,33 +58,33 @@ type editConflict struct{ current kvSecret }
 
 func (*editConflict) Error() string { return "the secret changed while you were editing it" }
 
-func newKVEdit(ctx context.Context, c *call, client *api.Client, mount string) (*kvEdit, error) {
-	if c.options.nonInteractive && c.ReadPassword != nil {
-		return nil, usagef("-non-interactive forbids an editor on the terminal: use \"%s kv patch\".", c.words[0])
+func newKVEdit(ctx context.Context, c *Call, client *api.Client, mount string) (*kvEdit, error) {
+	if c.Options.NonInteractive && c.ReadPassword != nil {
+		return nil, Usagef("-non-interactive forbids an editor on the terminal: use \"%s kv patch\".", c.Words[0])
 	}
 	kv, err := newKVClient(c, client)
 	if err != nil {
 		return nil, err
 	}
 
-	target, err := kv.locate(ctx, mount, c.args[0])
+	target, err := kv.locate(ctx, mount, c.Args[0])
 	if err != nil {
 		return nil, err
 	}
-	if target.key == "" || strings.HasSuffix(c.args[0], "/") {
-		return nil, usagef("%s is a folder: name a secret in it.", target)
+	if target.key == "" || strings.HasSuffix(c.Args[0], "/") {
+		return nil, Usagef("%s is a folder: name a secret in it.", target)
 	}
 
 	base, err := kv.read(ctx, target)
 	if err != nil {
-		return nil, apiError("Error", err)
+		return nil, APIError("Error", err)
 	}
 	return &kvEdit{call: c, client: client, kv: kv, target: target, base: base}, nil
 }
 
 func (e *kvEdit) run(ctx context.Context) (err error) {
 	c := e.call
-	ctx, stop := cancelOnHangup(ctx)
+	ctx, stop := CancelOnHangup(ctx)
 	defer stop()
 
 	e.editor, err = newEditor(c.IO)
@@ -104,29 +104,29 @@ func (e *kvEdit) run(ctx context.Context) (err error) {
 	case done:
 		return err
 	case ctx.Err() != nil:
-		return usagef("Stopped by a signal. Edits that were not stored yet are discarded.")
+		return Usagef("Stopped by a signal. Edits that were not stored yet are discarded.")
 	case !e.editor.hasEdits(original):
 		return err
 	}
 
-	code := report(c.IO, adviseOnDenial(c, err))
-	c.complain(ansiYellow, "Your edits are in this temporary file. Run the command again, copy them over, and delete its directory:\n    "+
-		shellWord(e.editor.keepFile()))
-	return silent(code)
+	code := Report(c.IO, AdviseOnDenial(c, err))
+	c.Warn("Your edits are in this temporary file. Run the command again, copy them over, and delete its directory:\n    " +
+		ShellWord(e.editor.keepFile()))
+	return Silent(code)
 }
 
 func (e *kvEdit) printNotices() {
 	if !e.target.v2 {
-		e.call.complain(ansiYellow, "WARNING! KV version 1 has no check-and-set. "+
+		e.call.Warn("WARNING! KV version 1 has no check-and-set. " +
 			"The secret is reread before the write, but a simultaneous change can be lost.")
 	}
 
 	switch {
 	case e.base.exists():
 	case e.base.version > 0:
-		e.call.complain(ansiYellow, fmt.Sprintf("Version %d of %s is deleted, so the file starts empty.", e.base.version, e.target))
+		e.call.Warn(fmt.Sprintf("Version %d of %s is deleted, so the file starts empty.", e.base.version, e.target))
 	default:
-		e.call.complain(ansiYellow, e.target.String()+" does not exist yet, so the file starts empty.")
+		e.call.Warn(e.target.String() + " does not exist yet, so the file starts empty.")
 	}
 }
 
@@ -140,14 +140,14 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 
 		data, err := parseEdits(content)
 		if err != nil {
-			if err := e.offer(ctx, usagef("Nothing was written: %w", err), "reopen the editor"); err != nil {
+			if err := e.offer(ctx, Usagef("Nothing was written: %w", err), "reopen the editor"); err != nil {
 				return false, err
 			}
 			continue
 		}
 
 		isStillEmpty := len(data) == 0 && len(e.base.data) == 0
-		if isStillEmpty || sameJSON(data, e.base.data) {
+		if isStillEmpty || SameJSON(data, e.base.data) {
 			fmt.Fprintln(e.call.Stderr, "No changes, so nothing was written. "+
 				"If your editor is still open, close the file without saving, and add a flag such as --wait to VISUAL or EDITOR.")
 			return true, nil
@@ -173,7 +173,7 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 // needsEditing reports whether sending the same data again would fail again.
 func needsEditing(err error) bool {
 	_, isConflict := errors.AsType[*editConflict](err)
-	return isConflict || isStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge)
+	return isConflict || IsStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge)
 }
 
 // prepareReopening asks whether to edit again after a rejected write. After a conflict, it adds the other writer's changes to the file.
@@ -205,12 +205,12 @@ func (e *kvEdit) offer(ctx context.Context, cause error, step string) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 
-	code := report(c.IO, adviseOnDenial(c, cause))
+	code := Report(c.IO, AdviseOnDenial(c, cause))
 	fmt.Fprintf(c.Stderr, "Press Enter to %s, or Ctrl-C to stop and keep the file: ", step)
 	_, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
 	if err != nil {
-		return silent(code)
+		return Silent(code)
 	}
 	return nil
 }
@@ -223,12 +223,12 @@ func (e *kvEdit) storeWithRetries(ctx context.Context, data map[string]any) (*ap
 			return written, nil
 		}
 
-		err = apiError("Error writing data to "+e.target.String(), err)
+		err = APIError("Error writing data to "+e.target.String(), err)
 		if needsEditing(err) {
 			return nil, err
 		}
 
-		isDenied := isStatus(err, http.StatusForbidden)
+		isDenied := IsStatus(err, http.StatusForbidden)
 		step := "retry"
 		if isDenied {
 			step = "retry after you fix this in another terminal"
@@ -238,7 +238,7 @@ func (e *kvEdit) storeWithRetries(ctx context.Context, data map[string]any) (*ap
 		}
 
 		if isDenied { // otherwise the token still works, and the saved one may now be for another server
-			token, err := e.call.token()
+			token, err := e.call.Token()
 			if err != nil {
 				return nil, err
 			}
@@ -257,7 +257,7 @@ func (e *kvEdit) store(ctx context.Context, data map[string]any) (*api.Secret, e
 	switch {
 	case err != nil:
 		return nil, err
-	case sameJSON(current.data, e.base.data):
+	case SameJSON(current.data, e.base.data):
 		return e.write(ctx, data, current.version)
 	case !equalKVValues(current.data, data):
 		return nil, &editConflict{current}
@@ -282,7 +282,7 @@ func (e *kvEdit) write(ctx context.Context, data map[string]any, version int64) 
 		written, err = e.client.Logical().WriteWithContext(ctx, path, versioned(data, int(version)))
 		return written, err
 	})
-	if isStatus(err, http.StatusBadRequest) {
+	if IsStatus(err, http.StatusBadRequest) {
 		if latest, readErr := e.kv.read(ctx, e.target); readErr == nil && latest.version != version {
 			return nil, &editConflict{latest}
 		}
@@ -302,9 +302,9 @@ func (e *kvEdit) warnOfRounding(ctx context.Context, data map[string]any, versio
 		return
 	}
 
-	for _, key := range sortedKeys(data) {
+	for _, key := range SortedKeys(data) {
 		if !equalKVValues(data[key], stored.data[key]) {
-			e.call.complain(ansiYellow, fmt.Sprintf("WARNING! The server rounded a number in %q. Quote it to keep its digits.", key))
+			e.call.Warn(fmt.Sprintf("WARNING! The server rounded a number in %q. Quote it to keep its digits.", key))
 		}
 	}
 }

@@ -18,7 +18,7 @@ func mergeEdits(base, yours, theirs map[string]any) string {
 
 	var conflicts []string
 	var merged strings.Builder
-	for _, key := range sortedKeys(all) {
+	for _, key := range SortedKeys(all) {
 		old := jsonMember(base, key)
 		your := jsonMember(yours, key)
 		their := jsonMember(theirs, key)

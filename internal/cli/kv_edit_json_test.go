@@ -30,7 +30,7 @@ func FuzzEditsRoundTrip(f *testing.F) {
 		}
 
 		again, err := parseEdits([]byte(mergeEdits(nil, data, nil)))
-		if err != nil || !sameJSON(data, again) {
+		if err != nil || !SameJSON(data, again) {
 			t.Errorf("%v became %v: %v", data, again, err)
 		}
 	})

@@ -18,7 +18,7 @@ type kvLocation struct {
 func (l kvLocation) name() string { return l.mount + l.key }
 
 // String returns the name in a form that is safe for a terminal.
-func (l kvLocation) String() string { return visibleName(l.name()) }
+func (l kvLocation) String() string { return VisibleName(l.name()) }
 
 func (l kvLocation) apiPath(section string) string {
 	if !l.v2 {
@@ -48,19 +48,19 @@ func (l kvLocation) contains(other kvLocation) bool {
 // locate resolves an argument. It refuses other engines than KV, where a read could issue credentials.
 func (k *kvClient) locate(ctx context.Context, mount, arg string) (kvLocation, error) {
 	if slices.Contains(strings.Split(arg, "/"), "..") {
-		return kvLocation{}, usagef(`The path %s contains "..": write it in full`, visibleName(arg))
+		return kvLocation{}, Usagef(`The path %s contains "..": write it in full`, VisibleName(arg))
 	}
-	full := strings.TrimPrefix(path.Join("/", cleanPath(mount), arg), "/")
+	full := strings.TrimPrefix(path.Join("/", CleanPath(mount), arg), "/")
 	if full == "" {
-		return kvLocation{}, usagef("The path is empty: name a secret or folder, such as secret/app")
+		return kvLocation{}, Usagef("The path is empty: name a secret or folder, such as secret/app")
 	}
 
 	engine, err := k.get(ctx, "sys/internal/ui/mounts/"+full, nil)
 	if err != nil {
-		return kvLocation{}, apiError("Error finding the engine of "+visibleName(full), err)
+		return kvLocation{}, APIError("Error finding the engine of "+VisibleName(full), err)
 	}
 	if engine["type"] != "kv" && engine["type"] != "generic" {
-		return kvLocation{}, usagef(`%s is not in a KV engine. To see the engines, run "vault secrets list"`, visibleName(full))
+		return kvLocation{}, Usagef(`%s is not in a KV engine. To see the engines, run "vault secrets list"`, VisibleName(full))
 	}
 
 	options, _ := engine["options"].(map[string]any)
@@ -69,7 +69,7 @@ func (k *kvClient) locate(ctx context.Context, mount, arg string) (kvLocation, e
 	location.accessor, _ = engine["accessor"].(string)
 	key, isInMount := strings.CutPrefix(full+"/", location.mount)
 	if !isInMount {
-		return kvLocation{}, usagef("%s does not start with its mount, %s: pass the namespace with -namespace", visibleName(full), location)
+		return kvLocation{}, Usagef("%s does not start with its mount, %s: pass the namespace with -namespace", VisibleName(full), location)
 	}
 	location.key = strings.TrimSuffix(key, "/")
 	return location, nil

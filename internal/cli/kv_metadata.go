@@ -11,48 +11,48 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func kvMetadataGroup() *command {
-	return &command{
-		name: "metadata", synopsis: "Manage a secret's settings and history",
-		help: "KV version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
-		sub:  []*command{kvMetadataDeleteCommand(), kvMetadataGetCommand(), kvMetadataPatchCommand(), kvMetadataPutCommand()},
+func kvMetadataGroup() *Command {
+	return &Command{
+		Name: "metadata", Synopsis: "Manage a secret's settings and history",
+		Help: "KV version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
+		Sub:  []*Command{kvMetadataDeleteCommand(), kvMetadataGetCommand(), kvMetadataPatchCommand(), kvMetadataPutCommand()},
 	}
 }
 
-func kvMetadataGetCommand() *command {
-	return &command{
-		name: "get", synopsis: "Print a secret's settings and versions",
-		usage: "[options] KEY", min: 1, max: 1, output: fielded,
-		help: "Prints the metadata of a secret and of each of its versions.",
-		setup: func(f *flag.FlagSet) action {
+func kvMetadataGetCommand() *Command {
+	return &Command{
+		Name: "get", Synopsis: "Print a secret's settings and versions",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Fielded,
+		Help: "Prints the metadata of a secret and of each of its versions.",
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
-			var snapshot snapshotID
-			mountFlag(f, &mount)
-			snapshot.registerFlags(f)
-			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
-				if err := target.requireV2("Metadata"); err != nil {
+			var snapshot SnapshotID
+			MountFlag(f, &mount)
+			snapshot.RegisterFlags(f)
+			return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
+				if err := target.RequireV2("Metadata"); err != nil {
 					return err
 				}
-				path := target.path("metadata")
-				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.addTo(nil, c, path))
+				path := target.Path("metadata")
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.AddTo(nil, c, path))
 				if err != nil {
-					return apiError("Error reading "+c.errName(path), err)
+					return APIError("Error reading "+c.ErrName(path), err)
 				}
 				if secret == nil {
-					return answerf("No value found at %s", c.errName(path))
+					return Responsef("No value found at %s", c.ErrName(path))
 				}
-				if c.options.field != "" || secret.WrapInfo != nil {
-					return c.printSecret(secret)
+				if c.Options.Field != "" || secret.WrapInfo != nil {
+					return c.PrintSecret(secret)
 				}
-				c.warnings(secret.Warnings)
-				return c.print(secret, func() string { return metadataText(c, path, secret) })
+				c.Warnings(secret.Warnings)
+				return c.Print(secret, func() string { return metadataText(c, path, secret) })
 			}).on(&mount)
 		},
 	}
 }
 
 // metadataText lays out the metadata of a secret and, in their order, of its versions.
-func metadataText(c *call, path string, secret *api.Secret) string {
+func metadataText(c *Call, path string, secret *api.Secret) string {
 	all, _ := secret.Data["versions"].(map[string]any)
 	general := make(map[string]any, len(secret.Data))
 	for key, value := range secret.Data {
@@ -60,7 +60,7 @@ func metadataText(c *call, path string, secret *api.Secret) string {
 			general[key] = value
 		}
 	}
-	numbers := sortedKeys(all)
+	numbers := SortedKeys(all)
 	slices.SortStableFunc(numbers, func(a, b string) int {
 		x, _ := strconv.Atoi(a)
 		y, _ := strconv.Atoi(b)
@@ -85,10 +85,10 @@ func metadataText(c *call, path string, secret *api.Secret) string {
 type metadataFlags struct {
 	maxVersions int
 	casRequired bool
-	deleteAfter ttl
-	rotateAfter ttl
+	deleteAfter TTL
+	rotateAfter TTL
 	expiresAt   string
-	custom      customMetadata
+	custom      CustomMetadata
 }
 
 func (m *metadataFlags) declare(f *flag.FlagSet) {
@@ -97,99 +97,99 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
 	f.Var(&m.rotateAfter, "rotate-after", "Rotation interval, such as 90d. The secret is reported as due for rotation when its current version reaches this age. 0 clears the setting.")
 	f.StringVar(&m.expiresAt, "expires-at", "", "Expiry `date` or RFC 3339 time. From then on, the secret is reported as expired. An expired secret can still be read. An empty value clears the setting.")
-	f.Var(&m.custom.set, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
+	f.Var(&m.custom.Set, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
 }
 
 // body holds the settings that were given, and nothing else.
-func (m *metadataFlags) body(c *call) map[string]any {
+func (m *metadataFlags) body(c *Call) map[string]any {
 	body := map[string]any{}
-	if c.given("max-versions") {
+	if c.Given("max-versions") {
 		body["max_versions"] = m.maxVersions
 	}
-	if c.given("cas-required") {
+	if c.Given("cas-required") {
 		body["cas_required"] = m.casRequired
 	}
-	if c.given("delete-version-after") {
+	if c.Given("delete-version-after") {
 		body["delete_version_after"] = m.deleteAfter.Duration.String()
 	}
-	if c.given("rotate-after") {
+	if c.Given("rotate-after") {
 		body["rotate_after"] = m.rotateAfter.Duration.String()
 	}
-	if c.given("expires-at") {
+	if c.Given("expires-at") {
 		body["expires_at"] = m.expiresAt
 	}
-	return m.custom.addTo(body)
+	return m.custom.AddTo(body)
 }
 
-func kvMetadataPutCommand() *command {
-	return &command{
-		name: "put", synopsis: "Configure a secret's settings",
-		usage: "[options] KEY", min: 1, max: 1, output: formatted,
-		help: `
+func kvMetadataPutCommand() *Command {
+	return &Command{
+		Name: "put", Synopsis: "Configure a secret's settings",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Writes a secret's settings. The secret does not have to exist yet. -custom-metadata replaces all custom metadata.
 
     $ {cmd} -mount=secret -max-versions=5 app`,
-		setup: metadataSetup(false),
+		Setup: metadataSetup(false),
 	}
 }
 
-func kvMetadataPatchCommand() *command {
-	return &command{
-		name: "patch", synopsis: "Change some of a secret's settings",
-		usage: "[options] KEY", min: 1, max: 1, output: formatted,
-		help: `
+func kvMetadataPatchCommand() *Command {
+	return &Command{
+		Name: "patch", Synopsis: "Change some of a secret's settings",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Changes the given settings and custom metadata of a secret. Anything that you leave out does not change.
 
     $ {cmd} -mount=secret -custom-metadata=owner=ada app`,
-		setup: metadataSetup(true),
+		Setup: metadataSetup(true),
 	}
 }
 
-func metadataSetup(patch bool) func(*flag.FlagSet) action {
-	return func(f *flag.FlagSet) action {
+func metadataSetup(patch bool) func(*flag.FlagSet) Action {
+	return func(f *flag.FlagSet) Action {
 		var mount string
 		var m metadataFlags
-		mountFlag(f, &mount)
+		MountFlag(f, &mount)
 		m.declare(f)
 		if patch {
-			f.Var(&m.custom.remove, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
+			f.Var(&m.custom.Remove, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 		}
-		return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
-			if err := target.requireV2("Metadata"); err != nil {
+		return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
+			if err := target.RequireV2("Metadata"); err != nil {
 				return err
 			}
-			path := target.path("metadata")
+			path := target.Path("metadata")
 			write := client.Logical().WriteWithContext
 			if patch {
 				write = client.Logical().JSONMergePatch
 			}
 			secret, err := write(ctx, path, m.body(c))
 			if err != nil {
-				return apiError("Error writing data to "+c.errName(path), err)
+				return APIError("Error writing data to "+c.ErrName(path), err)
 			}
-			return printWritten(c, secret, path)
+			return PrintWritten(c, secret, path)
 		}).on(&mount)
 	}
 }
 
-func kvMetadataDeleteCommand() *command {
-	return &command{
-		name: "delete", synopsis: "Erase a secret with its whole history",
-		usage: "[options] KEY", min: 1, max: 1, output: plain,
-		help: "Erases all versions, settings and custom metadata of a secret. This cannot be undone.",
-		setup: func(f *flag.FlagSet) action {
+func kvMetadataDeleteCommand() *Command {
+	return &Command{
+		Name: "delete", Synopsis: "Erase a secret with its whole history",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Plain,
+		Help: "Erases all versions, settings and custom metadata of a secret. This cannot be undone.",
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
-			mountFlag(f, &mount)
-			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
-				if err := target.requireV2("Metadata"); err != nil {
+			MountFlag(f, &mount)
+			return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
+				if err := target.RequireV2("Metadata"); err != nil {
 					return err
 				}
-				path := target.path("metadata")
+				path := target.Path("metadata")
 				secret, err := client.Logical().DeleteWithContext(ctx, path)
 				if err != nil {
-					return apiError("Error deleting "+c.errName(path), err)
+					return APIError("Error deleting "+c.ErrName(path), err)
 				}
-				return printDeleted(c, secret, path)
+				return PrintDeleted(c, secret, path)
 			}).on(&mount)
 		},
 	}

@@ -16,7 +16,7 @@ type kvPair struct {
 	mount     string
 	recursive bool
 
-	call           *call
+	call           *Call
 	client         *kvClient
 	source, target kvLocation
 }
@@ -27,12 +27,12 @@ func (p *kvPair) declare(f *flag.FlagSet) {
 }
 
 // resolve locates both arguments.
-func (p *kvPair) resolve(ctx context.Context, c *call, client *api.Client) error {
-	if slices.Contains(c.args, "") { // with -mount, an unset variable would select the whole engine
-		return usagef("A path is empty: name a secret or folder, such as secret/app")
+func (p *kvPair) resolve(ctx context.Context, c *Call, client *api.Client) error {
+	if slices.Contains(c.Args, "") { // with -mount, an unset variable would select the whole engine
+		return Usagef("A path is empty: name a secret or folder, such as secret/app")
 	}
-	if late := lateFlags(c.flags, c.args); len(late) > 0 {
-		return usagef("%s is a flag: put it before the two paths", late[0])
+	if late := LateFlags(c.Flags, c.Args); len(late) > 0 {
+		return Usagef("%s is a flag: put it before the two paths", late[0])
 	}
 
 	var err error
@@ -40,20 +40,20 @@ func (p *kvPair) resolve(ctx context.Context, c *call, client *api.Client) error
 	if p.client, err = newKVClient(c, client); err != nil {
 		return err
 	}
-	if p.source, err = p.client.locate(ctx, p.mount, c.args[0]); err != nil {
+	if p.source, err = p.client.locate(ctx, p.mount, c.Args[0]); err != nil {
 		return err
 	}
-	if p.target, err = p.client.locate(ctx, p.mount, c.args[1]); err != nil {
+	if p.target, err = p.client.locate(ctx, p.mount, c.Args[1]); err != nil {
 		return err
 	}
 	if p.recursive {
 		return nil
 	}
 
-	if namesFolder(c.args[0], p.source) {
-		return usagef("%s is a folder: add -recursive", visibleName(c.args[0]))
+	if namesFolder(c.Args[0], p.source) {
+		return Usagef("%s is a folder: add -recursive", VisibleName(c.Args[0]))
 	}
-	if namesFolder(c.args[1], p.target) {
+	if namesFolder(c.Args[1], p.target) {
 		p.target = p.target.child(path.Base(p.source.key))
 	}
 	return nil
@@ -68,14 +68,14 @@ func (p *kvPair) listArgument(ctx context.Context, arg string, folder kvLocation
 		return kvTree{}, err
 	}
 	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
-		return kvTree{}, answerf("No secrets found below %s: it does not exist, or was already moved. "+
+		return kvTree{}, Responsef("No secrets found below %s: it does not exist, or was already moved. "+
 			"For a single secret, leave out -recursive", folder)
 	}
 
 	if !namesFolder(arg, folder) {
 		secret, _ := p.client.read(ctx, folder) // a policy for the folder need not cover this path
 		if secret.exists() {
-			p.call.complain(ansiYellow, fmt.Sprintf("WARNING! %s is also a secret. -recursive includes only the secrets below it.", folder))
+			p.call.Warn(fmt.Sprintf("WARNING! %s is also a secret. -recursive includes only the secrets below it.", folder))
 		}
 	}
 	return tree, nil
@@ -90,7 +90,7 @@ func (p *kvPair) readArgument(ctx context.Context, l kvLocation) (kvSecret, erro
 	case secret.exists(), p.recursive:
 		return secret, nil
 	case secret.version > 0:
-		return kvSecret{}, answerf("No value found at %s: its current version was deleted or moved", l)
+		return kvSecret{}, Responsef("No value found at %s: its current version was deleted or moved", l)
 	}
-	return kvSecret{}, answerf("No value found at %s: it does not exist, or was already moved. For a folder, add -recursive", l)
+	return kvSecret{}, Responsef("No value found at %s: it does not exist, or was already moved. For a folder, add -recursive", l)
 }

@@ -26,7 +26,7 @@ func (k *kvClient) retryRateLimited(ctx context.Context, step func(context.Conte
 	k.turn.RLock()
 	err := step(ctx)
 	k.turn.RUnlock()
-	if !isStatus(err, http.StatusTooManyRequests) || time.Now().After(deadline) {
+	if !IsStatus(err, http.StatusTooManyRequests) || time.Now().After(deadline) {
 		return err
 	}
 
@@ -38,11 +38,11 @@ func (k *kvClient) retryRateLimited(ctx context.Context, step func(context.Conte
 func (k *kvClient) retryUntil(ctx context.Context, deadline time.Time, step func(context.Context) error) error {
 	for n := 0; ; n++ {
 		err := step(ctx)
-		if !isStatus(err, http.StatusTooManyRequests) || time.Now().After(deadline) {
+		if !IsStatus(err, http.StatusTooManyRequests) || time.Now().After(deadline) {
 			return err
 		}
 
-		k.status.set("Waiting for the server's rate limit")
+		k.status.Set("Waiting for the server's rate limit")
 		if slept := timing.Sleep(ctx, timing.Backoff(n, 100*time.Millisecond, 15*time.Second)); !slept {
 			return ctx.Err()
 		}

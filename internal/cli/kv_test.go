@@ -24,14 +24,14 @@ const (
 )
 
 // kvAnswers are answers beside those of the mount look-up.
-func kvAnswers(answers map[string]answer) map[string]answer {
-	all := map[string]answer{
-		"GET sys/internal/ui/mounts/secret/app":       ok(mountV2),
-		"GET sys/internal/ui/mounts/secret/apps/a":    ok(mountV2),
-		"GET sys/internal/ui/mounts/secret/longhorn":  ok(mountV2),
-		"GET sys/internal/ui/mounts/secret":           ok(mountV2),
-		"GET sys/internal/ui/mounts/old/app":          ok(mountV1),
-		"GET sys/internal/ui/mounts/old":              ok(mountV1),
+func kvAnswers(answers map[string]Response) map[string]Response {
+	all := map[string]Response{
+		"GET sys/internal/ui/mounts/secret/app":       OK(mountV2),
+		"GET sys/internal/ui/mounts/secret/apps/a":    OK(mountV2),
+		"GET sys/internal/ui/mounts/secret/longhorn":  OK(mountV2),
+		"GET sys/internal/ui/mounts/secret":           OK(mountV2),
+		"GET sys/internal/ui/mounts/old/app":          OK(mountV1),
+		"GET sys/internal/ui/mounts/old":              OK(mountV1),
 		"GET sys/internal/ui/mounts/forbidden/secret": {403, `{"errors":["preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at \"forbidden/secret/\""]}`},
 	}
 	maps.Copy(all, answers)
@@ -39,45 +39,45 @@ func kvAnswers(answers map[string]answer) map[string]answer {
 }
 
 func TestKVGet(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args:    []string{"kv", "get", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": ok(secretApp)}),
-		stdout: "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            2\n\n" +
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"kv", "get", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": OK(secretApp)}),
+		Stdout: "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            2\n\n" +
 			"====== Data ======\n" +
 			"Key         Value\n" +
 			"---         -----\n" +
 			"password    s3cret\n" +
 			"ttl         3600\n" +
 			"user        ada\n",
-		sent: []string{"GET secret/data/app"},
+		Sent: []string{"GET secret/data/app"},
 	}, {
-		args:    []string{"kv", "get", "-mount=secret", "-version=2", "/app/"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app?version=2": ok(secretApp)}),
-		stdout: "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            2\n\n" +
+		Args:      []string{"kv", "get", "-mount=secret", "-version=2", "/app/"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app?version=2": OK(secretApp)}),
+		Stdout: "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            2\n\n" +
 			"====== Data ======\n" +
 			"Key         Value\n" +
 			"---         -----\n" +
 			"password    s3cret\n" +
 			"ttl         3600\n" +
 			"user        ada\n",
-		sent: []string{"GET secret/data/app?version=2"},
+		Sent: []string{"GET secret/data/app?version=2"},
 	}, {
-		args:    []string{"kv", "get", "-field=password", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": ok(secretApp)}),
-		stdout:  "s3cret",
+		Args:      []string{"kv", "get", "-field=password", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": OK(secretApp)}),
+		Stdout:    "s3cret",
 	}, {
-		args:    []string{"kv", "get", "-format=json", "-field=data", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": ok(secretApp)}),
-		stdout:  "{\n  \"password\": \"s3cret\",\n  \"ttl\": 3600,\n  \"user\": \"ada\"\n}\n",
+		Args:      []string{"kv", "get", "-format=json", "-field=data", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": OK(secretApp)}),
+		Stdout:    "{\n  \"password\": \"s3cret\",\n  \"ttl\": 3600,\n  \"user\": \"ada\"\n}\n",
 	}, {
-		args:    []string{"kv", "get", "-field=none", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": ok(secretApp)}),
-		code:    1,
-		stderr:  "Field \"none\" not present in secret\n",
+		Args:      []string{"kv", "get", "-field=none", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": OK(secretApp)}),
+		Code:      1,
+		Stderr:    "Field \"none\" not present in secret\n",
 	}, {
-		args:    []string{"kv", "get", "-format=yaml", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": ok(secretApp)}),
-		stdout: `data:
+		Args:      []string{"kv", "get", "-format=yaml", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": OK(secretApp)}),
+		Stdout: `data:
   data:
     password: s3cret
     ttl: 3600
@@ -95,11 +95,11 @@ request_id: r1
 warnings: null
 `,
 	}, {
-		name: "kv get of a deleted version shows its metadata",
-		args: []string{"kv", "get", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": {404, `{"data":{"data":null,"metadata":{"created_time":"2026-01-02T03:04:05.6Z",` +
+		Name: "kv get of a deleted version shows its metadata",
+		Args: []string{"kv", "get", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": {404, `{"data":{"data":null,"metadata":{"created_time":"2026-01-02T03:04:05.6Z",` +
 			`"custom_metadata":{"owner":"ada"},"deletion_time":"2026-01-03T03:04:05Z","destroyed":false,"version":2}}}`}}),
-		stdout: "= Secret Path =\nsecret/data/app\n\n======= Metadata =======\n" +
+		Stdout: "= Secret Path =\nsecret/data/app\n\n======= Metadata =======\n" +
 			"Key                Value\n---                -----\n" +
 			"created_time       2026-01-02T03:04:05.6Z\n" +
 			"custom_metadata    map[owner:ada]\n" +
@@ -107,254 +107,254 @@ warnings: null
 			"destroyed          false\n" +
 			"version            2\n",
 	}, {
-		name: "kv get -field of a deleted version",
-		args: []string{"kv", "get", "-field=password", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": {404,
+		Name: "kv get -field of a deleted version",
+		Args: []string{"kv", "get", "-field=password", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": {404,
 			`{"data":{"data":null,"metadata":{"version":2}}}`}}),
-		code:   2,
-		stderr: "No data found at secret/data/app\n",
+		Code:   2,
+		Stderr: "No data found at secret/data/app\n",
 	}, {
-		name:    "kv get of nothing",
-		args:    []string{"kv", "get", "secret/app"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stderr:  "No value found at secret/data/app\n",
+		Name:      "kv get of nothing",
+		Args:      []string{"kv", "get", "secret/app"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stderr:    "No value found at secret/data/app\n",
 	}, {
-		name:    "kv get of a mount",
-		args:    []string{"kv", "get", "secret/"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "secret/ is a secrets engine: name a secret in it, such as secret/app\n",
+		Name:      "kv get of a mount",
+		Args:      []string{"kv", "get", "secret/"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "secret/ is a secrets engine: name a secret in it, such as secret/app\n",
 	}, {
-		name:    "kv get of version 1",
-		args:    []string{"kv", "get", "old/app"},
-		answers: kvAnswers(map[string]answer{"GET old/app": ok(`{"lease_duration":2764800,"data":{"foo":"bar"}}`)}),
-		stdout:  "=== Data ===\nKey    Value\n---    -----\nfoo    bar\n",
-		sent:    []string{"GET old/app"},
+		Name:      "kv get of version 1",
+		Args:      []string{"kv", "get", "old/app"},
+		Responses: kvAnswers(map[string]Response{"GET old/app": OK(`{"lease_duration":2764800,"data":{"foo":"bar"}}`)}),
+		Stdout:    "=== Data ===\nKey    Value\n---    -----\nfoo    bar\n",
+		Sent:      []string{"GET old/app"},
 	}, {
-		name:    "kv get of a mount the token may not know of",
-		args:    []string{"kv", "get", "forbidden/secret"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stderr: "Error making API request.\n\nURL: GET {url}/v1/sys/internal/ui/mounts/forbidden/secret\nCode: 403. Errors:\n\n" +
+		Name:      "kv get of a mount the token may not know of",
+		Args:      []string{"kv", "get", "forbidden/secret"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stderr: "Error making API request.\n\nURL: GET {url}/v1/sys/internal/ui/mounts/forbidden/secret\nCode: 403. Errors:\n\n" +
 			"* preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at \"forbidden/secret/\"\n",
 	}, {
-		name:    "kv get without permission",
-		args:    []string{"kv", "get", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": {403, `{"errors":["1 error occurred:\n\t* permission denied\n\n"]}`}}),
-		code:    2,
-		stderr: "Error reading secret/data/app: Error making API request.\n\nURL: GET {url}/v1/secret/data/app\nCode: 403. Errors:\n\n" +
+		Name:      "kv get without permission",
+		Args:      []string{"kv", "get", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": {403, `{"errors":["1 error occurred:\n\t* permission denied\n\n"]}`}}),
+		Code:      2,
+		Stderr: "Error reading secret/data/app: Error making API request.\n\nURL: GET {url}/v1/secret/data/app\nCode: 403. Errors:\n\n" +
 			"* 1 error occurred:\n\t* permission denied\n\n\n",
 	}})
 }
 
 func TestKVPut(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args:    []string{"kv", "put", "secret/longhorn", "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=a=b", "AWS_ENDPOINTS=https://x.y"},
-		answers: kvAnswers(map[string]answer{"PUT secret/data/longhorn": ok(newVersion)}),
-		stdout:  "==== Secret Path ====\nsecret/data/longhorn\n\n" + metadataTable + "version            3\n",
-		sent: []string{`PUT secret/data/longhorn {"data":{"AWS_ACCESS_KEY_ID":"id","AWS_ENDPOINTS":"https://x.y",` +
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"kv", "put", "secret/longhorn", "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=a=b", "AWS_ENDPOINTS=https://x.y"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/data/longhorn": OK(newVersion)}),
+		Stdout:    "==== Secret Path ====\nsecret/data/longhorn\n\n" + metadataTable + "version            3\n",
+		Sent: []string{`PUT secret/data/longhorn {"data":{"AWS_ACCESS_KEY_ID":"id","AWS_ENDPOINTS":"https://x.y",` +
 			`"AWS_SECRET_ACCESS_KEY":"a=b"},"options":{}}`},
 	}, {
-		args:    []string{"kv", "put", "-mount=secret", "-cas=0", "app", "-"},
-		stdin:   `{"n": 12345678901234567890, "nested": {"a": [1]}}`,
-		answers: kvAnswers(map[string]answer{"PUT secret/data/app": ok(newVersion)}),
-		stdout:  "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            3\n",
-		sent:    []string{`PUT secret/data/app {"data":{"n":12345678901234567890,"nested":{"a":[1]}},"options":{"cas":0}}`},
+		Args:      []string{"kv", "put", "-mount=secret", "-cas=0", "app", "-"},
+		Stdin:     `{"n": 12345678901234567890, "nested": {"a": [1]}}`,
+		Responses: kvAnswers(map[string]Response{"PUT secret/data/app": OK(newVersion)}),
+		Stdout:    "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            3\n",
+		Sent:      []string{`PUT secret/data/app {"data":{"n":12345678901234567890,"nested":{"a":[1]}},"options":{"cas":0}}`},
 	}, {
-		args:    []string{"kv", "put", "-field=version", "secret/app", "a=b"},
-		answers: kvAnswers(map[string]answer{"PUT secret/data/app": ok(newVersion)}),
-		stdout:  "3",
+		Args:      []string{"kv", "put", "-field=version", "secret/app", "a=b"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/data/app": OK(newVersion)}),
+		Stdout:    "3",
 	}, {
-		name:    "kv put to version 1",
-		args:    []string{"kv", "put", "old/app", "a=b"},
-		answers: kvAnswers(map[string]answer{"PUT old/app": noContent}),
-		stdout:  "Success! Data written to: old/app\n",
-		sent:    []string{`PUT old/app {"a":"b"}`},
+		Name:      "kv put to version 1",
+		Args:      []string{"kv", "put", "old/app", "a=b"},
+		Responses: kvAnswers(map[string]Response{"PUT old/app": NoContent}),
+		Stdout:    "Success! Data written to: old/app\n",
+		Sent:      []string{`PUT old/app {"a":"b"}`},
 	}, {
-		name:    "kv put of nothing",
-		args:    []string{"kv", "put", "secret/app"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "No data to store: add key=value, key=@file or @file.json after the path\n",
-		sent:    []string{},
+		Name:      "kv put of nothing",
+		Args:      []string{"kv", "put", "secret/app"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "No data to store: add key=value, key=@file or @file.json after the path\n",
+		Sent:      []string{},
 	}, {
-		name:    "kv put with a cas that is passed",
-		args:    []string{"kv", "put", "-cas=1", "secret/app", "a=b"},
-		answers: kvAnswers(map[string]answer{"PUT secret/data/app": {400, `{"errors":["check-and-set parameter did not match the current version"]}`}}),
-		code:    2,
-		stderr: "Error writing data to secret/data/app: Error making API request.\n\nURL: PUT {url}/v1/secret/data/app\nCode: 400. Errors:\n\n" +
+		Name:      "kv put with a cas that is passed",
+		Args:      []string{"kv", "put", "-cas=1", "secret/app", "a=b"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/data/app": {400, `{"errors":["check-and-set parameter did not match the current version"]}`}}),
+		Code:      2,
+		Stderr: "Error writing data to secret/data/app: Error making API request.\n\nURL: PUT {url}/v1/secret/data/app\nCode: 400. Errors:\n\n" +
 			"* check-and-set parameter did not match the current version\n",
 	}})
 }
 
 func TestKVPatch(t *testing.T) {
-	nested := answer{200, `{"data":{"data":{"a":1,"b":{"c":2,"d":3}},"metadata":{"version":2}}}`}
+	nested := Response{200, `{"data":{"data":{"a":1,"b":{"c":2,"d":3}},"metadata":{"version":2}}}`}
 	text := "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            3\n"
-	runGolden(t, []goldenCase{{
-		args:    []string{"kv", "patch", "-remove-data=user", "secret/app", "password=new"},
-		answers: kvAnswers(map[string]answer{"PATCH secret/data/app": ok(newVersion)}),
-		stdout:  text,
-		sent:    []string{`PATCH secret/data/app {"data":{"password":"new","user":null},"options":{}}`},
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"kv", "patch", "-remove-data=user", "secret/app", "password=new"},
+		Responses: kvAnswers(map[string]Response{"PATCH secret/data/app": OK(newVersion)}),
+		Stdout:    text,
+		Sent:      []string{`PATCH secret/data/app {"data":{"password":"new","user":null},"options":{}}`},
 	}, {
-		name: "kv patch where PATCH is refused",
-		args: []string{"kv", "patch", "-remove-data=user", "secret/app", "password=new"},
-		answers: kvAnswers(map[string]answer{
+		Name: "kv patch where PATCH is refused",
+		Args: []string{"kv", "patch", "-remove-data=user", "secret/app", "password=new"},
+		Responses: kvAnswers(map[string]Response{
 			"PATCH secret/data/app": {403, `{"errors":["permission denied"]}`},
-			"GET secret/data/app":   ok(secretApp),
-			"PUT secret/data/app":   ok(newVersion),
+			"GET secret/data/app":   OK(secretApp),
+			"PUT secret/data/app":   OK(newVersion),
 		}),
-		stdout: text,
-		stderr: "WARNING! This token lacks the \"patch\" capability on secret/data/app, so the whole secret was read and written back. Grant the capability, or pass -method=rw to skip this warning.\n",
-		sent: []string{
+		Stdout: text,
+		Stderr: "WARNING! This token lacks the \"patch\" capability on secret/data/app, so the whole secret was read and written back. Grant the capability, or pass -method=rw to skip this warning.\n",
+		Sent: []string{
 			`PATCH secret/data/app {"data":{"password":"new","user":null},"options":{}}`,
 			`GET secret/data/app`,
 			`PUT secret/data/app {"data":{"password":"new","ttl":3600},"options":{"cas":2}}`,
 		},
 	}, {
-		name:  "kv patch applies null and nested objects where PATCH is refused",
-		args:  []string{"kv", "patch", "secret/app", "-"},
-		stdin: `{"a":null,"b":{"c":null}}`,
-		answers: kvAnswers(map[string]answer{
+		Name:  "kv patch applies null and nested objects where PATCH is refused",
+		Args:  []string{"kv", "patch", "secret/app", "-"},
+		Stdin: `{"a":null,"b":{"c":null}}`,
+		Responses: kvAnswers(map[string]Response{
 			"PATCH secret/data/app": {405, `{"errors":["unsupported operation"]}`},
 			"GET secret/data/app":   nested,
-			"PUT secret/data/app":   ok(newVersion),
+			"PUT secret/data/app":   OK(newVersion),
 		}),
-		stdout: text,
-		sent: []string{
+		Stdout: text,
+		Sent: []string{
 			`PATCH secret/data/app {"data":{"a":null,"b":{"c":null}},"options":{}}`,
 			`GET secret/data/app`,
 			`PUT secret/data/app {"data":{"b":{"d":3}},"options":{"cas":2}}`,
 		},
 	}, {
-		args:    []string{"kv", "patch", "-method=rw", "secret/app", "-"},
-		stdin:   `{"a":null,"b":{"e":4}}`,
-		answers: kvAnswers(map[string]answer{"GET secret/data/app": nested, "PUT secret/data/app": ok(newVersion)}),
-		stdout:  text,
-		sent:    []string{`GET secret/data/app`, `PUT secret/data/app {"data":{"b":{"e":4}},"options":{"cas":2}}`},
+		Args:      []string{"kv", "patch", "-method=rw", "secret/app", "-"},
+		Stdin:     `{"a":null,"b":{"e":4}}`,
+		Responses: kvAnswers(map[string]Response{"GET secret/data/app": nested, "PUT secret/data/app": OK(newVersion)}),
+		Stdout:    text,
+		Sent:      []string{`GET secret/data/app`, `PUT secret/data/app {"data":{"b":{"e":4}},"options":{"cas":2}}`},
 	}, {
-		args:    []string{"kv", "patch", "-method=patch", "secret/app", "a=b"},
-		answers: kvAnswers(map[string]answer{"PATCH secret/data/app": {403, `{"errors":["permission denied"]}`}}),
-		code:    2,
-		stderr: "Error writing data to secret/data/app: Error making API request.\n\nURL: PATCH {url}/v1/secret/data/app\nCode: 403. Errors:\n\n" +
+		Args:      []string{"kv", "patch", "-method=patch", "secret/app", "a=b"},
+		Responses: kvAnswers(map[string]Response{"PATCH secret/data/app": {403, `{"errors":["permission denied"]}`}}),
+		Code:      2,
+		Stderr: "Error writing data to secret/data/app: Error making API request.\n\nURL: PATCH {url}/v1/secret/data/app\nCode: 403. Errors:\n\n" +
 			"* permission denied\n",
-		sent: []string{`PATCH secret/data/app {"data":{"a":"b"},"options":{}}`},
+		Sent: []string{`PATCH secret/data/app {"data":{"a":"b"},"options":{}}`},
 	}, {
-		name:    "kv patch of nothing there",
-		args:    []string{"kv", "patch", "-method=rw", "secret/app", "a=b"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stderr:  "No value found at secret/data/app\n",
+		Name:      "kv patch of nothing there",
+		Args:      []string{"kv", "patch", "-method=rw", "secret/app", "a=b"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stderr:    "No value found at secret/data/app\n",
 	}, {
-		args:    []string{"kv", "patch", "old/app", "a=b"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stderr:  "Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"\n",
+		Args:      []string{"kv", "patch", "old/app", "a=b"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stderr:    "Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"\n",
 	}})
 }
 
 func TestKVVersions(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args:    []string{"kv", "delete", "secret/app"},
-		answers: kvAnswers(map[string]answer{"DELETE secret/data/app": noContent}),
-		stdout:  "Success! Data deleted (if it existed) at: secret/data/app\n",
-		sent:    []string{"DELETE secret/data/app"},
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"kv", "delete", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"DELETE secret/data/app": NoContent}),
+		Stdout:    "Success! Data deleted (if it existed) at: secret/data/app\n",
+		Sent:      []string{"DELETE secret/data/app"},
 	}, {
-		args:    []string{"kv", "delete", "-versions=3,4", "-mount=secret", "app"},
-		answers: kvAnswers(map[string]answer{"PUT secret/delete/app": noContent}),
-		stdout:  "Success! Data deleted (if it existed) at: secret/data/app\n",
-		sent:    []string{`PUT secret/delete/app {"versions":[3,4]}`},
+		Args:      []string{"kv", "delete", "-versions=3,4", "-mount=secret", "app"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/delete/app": NoContent}),
+		Stdout:    "Success! Data deleted (if it existed) at: secret/data/app\n",
+		Sent:      []string{`PUT secret/delete/app {"versions":[3,4]}`},
 	}, {
-		args:    []string{"kv", "undelete", "-versions=3", "secret/app"},
-		answers: kvAnswers(map[string]answer{"PUT secret/undelete/app": noContent}),
-		stdout:  "Success! Data written to: secret/undelete/app\n",
-		sent:    []string{`PUT secret/undelete/app {"versions":[3]}`},
+		Args:      []string{"kv", "undelete", "-versions=3", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/undelete/app": NoContent}),
+		Stdout:    "Success! Data written to: secret/undelete/app\n",
+		Sent:      []string{`PUT secret/undelete/app {"versions":[3]}`},
 	}, {
-		args:    []string{"kv", "destroy", "-versions=3", "-versions=7", "secret/app"},
-		answers: kvAnswers(map[string]answer{"PUT secret/destroy/app": noContent}),
-		stdout:  "Success! Data written to: secret/destroy/app\n",
-		sent:    []string{`PUT secret/destroy/app {"versions":[3,7]}`},
+		Args:      []string{"kv", "destroy", "-versions=3", "-versions=7", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/destroy/app": NoContent}),
+		Stdout:    "Success! Data written to: secret/destroy/app\n",
+		Sent:      []string{`PUT secret/destroy/app {"versions":[3,7]}`},
 	}, {
-		args:    []string{"kv", "destroy", "secret/app"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "Name the versions to destroy, such as -versions=1,2. To list the versions, run \"vault kv metadata get\".\n",
+		Args:      []string{"kv", "destroy", "secret/app"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "Name the versions to destroy, such as -versions=1,2. To list the versions, run \"vault kv metadata get\".\n",
 	}, {
-		args:    []string{"kv", "undelete", "-versions=latest", "secret/app"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "Invalid version \"latest\": a version is an integer, starting at 1\n",
+		Args:      []string{"kv", "undelete", "-versions=latest", "secret/app"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "Invalid version \"latest\": a version is an integer, starting at 1\n",
 	}, {
-		args:    []string{"kv", "undelete", "-versions=1", "old/app"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "Undelete needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
+		Args:      []string{"kv", "undelete", "-versions=1", "old/app"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "Undelete needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
 	}, {
-		args: []string{"kv", "rollback", "-version=1", "secret/app"},
-		answers: kvAnswers(map[string]answer{
-			"GET secret/data/app":           ok(`{"data":{"data":{"a":"2"},"metadata":{"version":2}}}`),
-			"GET secret/data/app?version=1": ok(`{"data":{"data":{"a":"1"},"metadata":{"version":1}}}`),
-			"PUT secret/data/app":           ok(newVersion),
+		Args: []string{"kv", "rollback", "-version=1", "secret/app"},
+		Responses: kvAnswers(map[string]Response{
+			"GET secret/data/app":           OK(`{"data":{"data":{"a":"2"},"metadata":{"version":2}}}`),
+			"GET secret/data/app?version=1": OK(`{"data":{"data":{"a":"1"},"metadata":{"version":1}}}`),
+			"PUT secret/data/app":           OK(newVersion),
 		}),
-		stdout: strings.TrimPrefix(metadataTable, "======= Metadata =======\n") + "version            3\n",
-		sent: []string{"GET secret/data/app", "GET secret/data/app?version=1",
+		Stdout: strings.TrimPrefix(metadataTable, "======= Metadata =======\n") + "version            3\n",
+		Sent: []string{"GET secret/data/app", "GET secret/data/app?version=1",
 			`PUT secret/data/app {"data":{"a":"1"},"options":{"cas":2}}`},
 	}, {
-		name: "kv rollback to a destroyed version",
-		args: []string{"kv", "rollback", "-version=1", "secret/app"},
-		answers: kvAnswers(map[string]answer{
-			"GET secret/data/app":           ok(`{"data":{"data":{"a":"2"},"metadata":{"version":2}}}`),
+		Name: "kv rollback to a destroyed version",
+		Args: []string{"kv", "rollback", "-version=1", "secret/app"},
+		Responses: kvAnswers(map[string]Response{
+			"GET secret/data/app":           OK(`{"data":{"data":{"a":"2"},"metadata":{"version":2}}}`),
 			"GET secret/data/app?version=1": {404, `{"data":{"data":null,"metadata":{"version":1,"destroyed":true}}}`},
 		}),
-		code:   2,
-		stderr: "Version 1 of secret/data/app is deleted or destroyed: there is nothing to roll back to\n",
+		Code:   2,
+		Stderr: "Version 1 of secret/data/app is deleted or destroyed: there is nothing to roll back to\n",
 	}, {
-		args:    []string{"kv", "enable-versioning", "old"},
-		answers: map[string]answer{"POST sys/mounts/old/tune": noContent},
-		stdout:  "Success! Tuned the secrets engine at: old/\n",
-		sent:    []string{`POST sys/mounts/old/tune {"options":{"version":"2"}}`},
+		Args:      []string{"kv", "enable-versioning", "old"},
+		Responses: map[string]Response{"POST sys/mounts/old/tune": NoContent},
+		Stdout:    "Success! Tuned the secrets engine at: old/\n",
+		Sent:      []string{`POST sys/mounts/old/tune {"options":{"version":"2"}}`},
 	}})
 }
 
 func TestKVList(t *testing.T) {
-	keys := ok(`{"data":{"keys":["apps/","argocd","longhorn-r2"]}}`)
-	runGolden(t, []goldenCase{{
-		args:    []string{"kv", "list", "secret/"},
-		answers: kvAnswers(map[string]answer{"GET secret/metadata": keys}),
-		stdout:  "Keys\n----\napps/\nargocd\nlonghorn-r2\n",
-		sent:    []string{"GET secret/metadata?list=true"},
+	keys := OK(`{"data":{"keys":["apps/","argocd","longhorn-r2"]}}`)
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"kv", "list", "secret/"},
+		Responses: kvAnswers(map[string]Response{"GET secret/metadata": keys}),
+		Stdout:    "Keys\n----\napps/\nargocd\nlonghorn-r2\n",
+		Sent:      []string{"GET secret/metadata?list=true"},
 	}, {
-		args:    []string{"kv", "list", "-mount=secret"},
-		answers: kvAnswers(map[string]answer{"GET secret/metadata": keys}),
-		stdout:  "Keys\n----\napps/\nargocd\nlonghorn-r2\n",
+		Args:      []string{"kv", "list", "-mount=secret"},
+		Responses: kvAnswers(map[string]Response{"GET secret/metadata": keys}),
+		Stdout:    "Keys\n----\napps/\nargocd\nlonghorn-r2\n",
 	}, {
-		args:    []string{"kv", "list", "-format=json", "old"},
-		answers: kvAnswers(map[string]answer{"GET old": keys}),
-		stdout:  "[\n  \"apps/\",\n  \"argocd\",\n  \"longhorn-r2\"\n]\n",
+		Args:      []string{"kv", "list", "-format=json", "old"},
+		Responses: kvAnswers(map[string]Response{"GET old": keys}),
+		Stdout:    "[\n  \"apps/\",\n  \"argocd\",\n  \"longhorn-r2\"\n]\n",
 	}, {
-		args:    []string{"kv", "list", "secret/apps/a"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stderr:  "No value found at secret/metadata/apps/a\n",
+		Args:      []string{"kv", "list", "secret/apps/a"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stderr:    "No value found at secret/metadata/apps/a\n",
 	}, {
-		args:    []string{"kv", "list", "-format=json", "secret/apps/a"},
-		answers: kvAnswers(nil),
-		code:    2,
-		stdout:  "{}\n",
+		Args:      []string{"kv", "list", "-format=json", "secret/apps/a"},
+		Responses: kvAnswers(nil),
+		Code:      2,
+		Stdout:    "{}\n",
 	}, {
-		args:   []string{"kv", "list"},
-		code:   1,
-		stderr: "Name a path to list, such as secret/, or pass -mount\n",
+		Args:   []string{"kv", "list"},
+		Code:   1,
+		Stderr: "Name a path to list, such as secret/, or pass -mount\n",
 	}})
 }
 
 func TestKVMetadata(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args: []string{"kv", "metadata", "get", "secret/app"},
-		answers: kvAnswers(map[string]answer{"GET secret/metadata/app": ok(`{"data":{"cas_required":false,"created_time":"2026-01-01T00:00:00Z",` +
+	RunGolden(t, []GoldenCase{{
+		Args: []string{"kv", "metadata", "get", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"GET secret/metadata/app": OK(`{"data":{"cas_required":false,"created_time":"2026-01-01T00:00:00Z",` +
 			`"current_version":10,"delete_version_after":"0s","max_versions":0,"oldest_version":2,"updated_time":"2026-01-02T00:00:00Z",` +
 			`"versions":{"10":{"created_time":"c10","deletion_time":"","destroyed":false},"2":{"created_time":"c2","deletion_time":"","destroyed":true}}}}`)}),
-		stdout: `== Metadata Path ==
+		Stdout: `== Metadata Path ==
 secret/metadata/app
 
 ========== Metadata ==========
@@ -383,24 +383,24 @@ deletion_time    n/a
 destroyed        false
 `,
 	}, {
-		args:    []string{"kv", "metadata", "put", "-max-versions=0", "-delete-version-after=3h", "-custom-metadata=owner=ada", "secret/app"},
-		answers: kvAnswers(map[string]answer{"PUT secret/metadata/app": noContent}),
-		stdout:  "Success! Data written to: secret/metadata/app\n",
-		sent:    []string{`PUT secret/metadata/app {"custom_metadata":{"owner":"ada"},"delete_version_after":"3h0m0s","max_versions":0}`},
+		Args:      []string{"kv", "metadata", "put", "-max-versions=0", "-delete-version-after=3h", "-custom-metadata=owner=ada", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"PUT secret/metadata/app": NoContent}),
+		Stdout:    "Success! Data written to: secret/metadata/app\n",
+		Sent:      []string{`PUT secret/metadata/app {"custom_metadata":{"owner":"ada"},"delete_version_after":"3h0m0s","max_versions":0}`},
 	}, {
-		args:    []string{"kv", "metadata", "patch", "-remove-custom-metadata=owner", "-cas-required", "secret/app"},
-		answers: kvAnswers(map[string]answer{"PATCH secret/metadata/app": noContent}),
-		stdout:  "Success! Data written to: secret/metadata/app\n",
-		sent:    []string{`PATCH secret/metadata/app {"cas_required":true,"custom_metadata":{"owner":null}}`},
+		Args:      []string{"kv", "metadata", "patch", "-remove-custom-metadata=owner", "-cas-required", "secret/app"},
+		Responses: kvAnswers(map[string]Response{"PATCH secret/metadata/app": NoContent}),
+		Stdout:    "Success! Data written to: secret/metadata/app\n",
+		Sent:      []string{`PATCH secret/metadata/app {"cas_required":true,"custom_metadata":{"owner":null}}`},
 	}, {
-		args:    []string{"kv", "metadata", "delete", "-mount=secret", "app"},
-		answers: kvAnswers(map[string]answer{"DELETE secret/metadata/app": noContent}),
-		stdout:  "Success! Data deleted (if it existed) at: secret/metadata/app\n",
+		Args:      []string{"kv", "metadata", "delete", "-mount=secret", "app"},
+		Responses: kvAnswers(map[string]Response{"DELETE secret/metadata/app": NoContent}),
+		Stdout:    "Success! Data deleted (if it existed) at: secret/metadata/app\n",
 	}, {
-		args:    []string{"kv", "metadata", "get", "old/app"},
-		answers: kvAnswers(nil),
-		code:    1,
-		stderr:  "Metadata needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
+		Args:      []string{"kv", "metadata", "get", "old/app"},
+		Responses: kvAnswers(nil),
+		Code:      1,
+		Stderr:    "Metadata needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
 	}})
 }
 
@@ -423,11 +423,11 @@ func TestHeading(t *testing.T) {
 }
 
 func TestKVFlagsThatMustNotReachTheMountLookup(t *testing.T) {
-	server := serve(t, kvAnswers(map[string]answer{
-		"GET secret/data/app": ok(`{"wrap_info":{"token":"hvs.wrap","accessor":"acc","ttl":60,"creation_time":"2026-01-02T03:04:05Z","creation_path":"secret/data/app"}}`),
+	server := Serve(t, kvAnswers(map[string]Response{
+		"GET secret/data/app": OK(`{"wrap_info":{"token":"hvs.wrap","accessor":"acc","ttl":60,"creation_time":"2026-01-02T03:04:05Z","creation_path":"secret/data/app"}}`),
 	}))
-	term := newTerminal(t, server)
-	got := term.run("kv", "get", "-wrap-ttl=60", "secret/app")
+	term := NewTerminal(t, server)
+	got := term.Run("kv", "get", "-wrap-ttl=60", "secret/app")
 	want := `Key                              Value
 ---                              -----
 wrapping_token:                  hvs.wrap
@@ -436,26 +436,26 @@ wrapping_token_ttl:              1m
 wrapping_token_creation_time:    2026-01-02 03:04:05 +0000 UTC
 wrapping_token_creation_path:    secret/data/app
 `
-	if got.stdout != want || got.code != 0 {
+	if got.Stdout != want || got.Code != 0 {
 		t.Errorf("wrapped read: %+v, want\n%s", got, want)
 	}
-	if ttl := server.seen[0].header.Get("X-Vault-Wrap-Ttl"); ttl != "" {
+	if ttl := server.Seen[0].Header.Get("X-Vault-Wrap-Ttl"); ttl != "" {
 		t.Errorf("the mount look-up asked for wrapping (%s)", ttl)
 	}
-	if ttl := server.last().header.Get("X-Vault-Wrap-Ttl"); ttl != "1m0s" {
+	if ttl := server.Last().Header.Get("X-Vault-Wrap-Ttl"); ttl != "1m0s" {
 		t.Errorf("the read asked for wrapping of %q, want 1m0s", ttl)
 	}
 
-	got = term.run("kv", "put", "-output-curl-string", "secret/app", "a=b'c")
-	if got.code != 0 || !strings.HasPrefix(got.stdout, "curl -X PUT ") ||
-		!strings.HasSuffix(got.stdout, server.url+"/v1/secret/data/app\n") || strings.Contains(got.stdout, "root-token") {
+	got = term.Run("kv", "put", "-output-curl-string", "secret/app", "a=b'c")
+	if got.Code != 0 || !strings.HasPrefix(got.Stdout, "curl -X PUT ") ||
+		!strings.HasSuffix(got.Stdout, server.URL+"/v1/secret/data/app\n") || strings.Contains(got.Stdout, "root-token") {
 		t.Errorf("-output-curl-string: %+v", got)
 	}
-	got = term.run("kv", "get", "-output-policy", "secret/app")
-	if got.code != 0 || got.stdout != "path \"secret/data/app\" {\n  capabilities = [\"read\"]\n}\n" {
+	got = term.Run("kv", "get", "-output-policy", "secret/app")
+	if got.Code != 0 || got.Stdout != "path \"secret/data/app\" {\n  capabilities = [\"read\"]\n}\n" {
 		t.Errorf("-output-policy: %+v", got)
 	}
-	if n := len(server.lines()); n != 1 {
+	if n := len(server.Lines()); n != 1 {
 		t.Errorf("%d requests were sent besides look-ups, want the wrapped read alone", n)
 	}
 }

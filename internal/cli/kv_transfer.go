@@ -93,7 +93,7 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 		return copySkipped, nil
 	}
 	if len(t.original.data) == 0 && !t.target.v2 {
-		return "", answerf("%s has no keys, so KV version 1 cannot store it: choose a version 2 target", t.source)
+		return "", Responsef("%s has no keys, so KV version 1 cannot store it: choose a version 2 target", t.source)
 	}
 
 	// After waiting for a rate limit, a step starts over. Its write then never relies on an old check.
@@ -160,7 +160,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 		t.copied = existing
 		return copyUnchanged, nil
 	case overwrites && !t.force: // a new version can push out the oldest
-		return "", answerf("%s was kept: it expires, but %s has the same data and never expires. To write an expiring version there, add -force",
+		return "", Responsef("%s was kept: it expires, but %s has the same data and never expires. To write an expiring version there, add -force",
 			t.source, t.target)
 	case t.dryRun:
 		t.result.Overwritten = overwrites
@@ -181,7 +181,7 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 		return "", err
 	}
 	if !t.copied.hasDataOf(t.original) {
-		return "", answerf("%s differs from its source, which was kept. "+
+		return "", Responsef("%s differs from its source, which was kept. "+
 			`Someone changed it, or the server rounded a large number: compare them with "vault kv diff"`, t.target)
 	}
 	return copyCopied, nil
@@ -214,7 +214,7 @@ func (t *kvTransfer) copyCustomMetadata(ctx context.Context) error {
 
 	merged := map[string]any{}
 	maps.Copy(merged, existing)
-	for _, key := range sortedKeys(wanted) {
+	for _, key := range SortedKeys(wanted) {
 		value, isSet := existing[key]
 		if isSet && !t.force && !equalKVValues(value, wanted[key]) {
 			t.warnf("%s keeps its own custom metadata %q. Only -force overwrites it.", t.target, key)
@@ -259,7 +259,7 @@ func (t *kvTransfer) finishMove(ctx context.Context) error {
 		return err
 	}
 	if after.version > t.original.version {
-		return answerf("%s changed while version %d was being deleted. Its new version was kept: to move that too, add -force",
+		return Responsef("%s changed while version %d was being deleted. Its new version was kept: to move that too, add -force",
 			t.source, t.original.version)
 	}
 	return nil
@@ -272,9 +272,9 @@ func (t *kvTransfer) deleteUnchangedSource(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !current.exists():
-		return answerf("%s was deleted or moved meanwhile. Check whether you still want its copy, %s", t.source, t.target)
+		return Responsef("%s was deleted or moved meanwhile. Check whether you still want its copy, %s", t.source, t.target)
 	case current.version != t.original.version, !current.hasDataOf(t.original):
-		return answerf("%s changed meanwhile, so it was kept. To move its new data, add -force", t.source)
+		return Responsef("%s changed meanwhile, so it was kept. To move its new data, add -force", t.source)
 	}
 
 	path := t.source.apiPath("delete")
@@ -286,8 +286,8 @@ func (t *kvTransfer) deleteUnchangedSource(ctx context.Context) error {
 
 	switch {
 	case t.source.v2 && isPathDenied(err):
-		return answerf(`cannot delete %s: the token needs the update capability on %s. Add that, or use "vault kv delete"`,
-			t.source, visibleName(path))
+		return Responsef(`cannot delete %s: the token needs the update capability on %s. Add that, or use "vault kv delete"`,
+			t.source, VisibleName(path))
 	case err != nil:
 		return fmt.Errorf("cannot delete %s: %w", t.source, err)
 	}

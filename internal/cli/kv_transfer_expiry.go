@@ -17,7 +17,7 @@ func (t *kvTransfer) checkPlannedExpiry(ctx context.Context, plan *settingsPlan)
 	planned := kvSecret{expires: time.Now().Add(lifetime), lifetime: lifetime}
 	isShorter := lifetime < t.original.lifetime // otherwise, only a wrong clock could make the copy expire sooner
 	if isShorter && planned.expiresBefore(t.original) {
-		return answerf("%s was kept: it expires at %s, but delete_version_after would delete %s in %s. "+
+		return Responsef("%s was kept: it expires at %s, but delete_version_after would delete %s in %s. "+
 			`If you accept that, use "vault kv cp" and delete the source yourself`, t.source, expiryTime(t.original), t.target, lifetime)
 	}
 
@@ -63,7 +63,7 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 }
 
 func (t *kvTransfer) permanentCopyError(ending string) error {
-	return answerf(`%s was kept: it expires at %s, because of delete_version_after, but %s %s, or use "vault kv cp" for a permanent copy`,
+	return Responsef(`%s was kept: it expires at %s, because of delete_version_after, but %s %s, or use "vault kv cp" for a permanent copy`,
 		t.source, expiryTime(t.original), t.target, ending)
 }
 
@@ -84,7 +84,7 @@ func (t *kvTransfer) checkExpiry() error {
 	}
 
 	if t.move {
-		return answerf("%s was kept: %s. Both are readable: delete the one that you do not want", t.source, difference)
+		return Responsef("%s was kept: %s. Both are readable: delete the one that you do not want", t.source, difference)
 	}
 	t.warnf("%s.", difference)
 	return nil

@@ -17,7 +17,7 @@ type kvSettings map[string]any
 func (k *kvClient) readSettings(ctx context.Context, path string) (kvSettings, error) {
 	data, err := k.get(ctx, path, nil)
 	if err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", visibleName(path), err)
+		return nil, fmt.Errorf("cannot read %s: %w", VisibleName(path), err)
 	}
 
 	settings := kvSettings{}
@@ -52,7 +52,7 @@ type settingsPlan struct {
 func (p *settingsPlan) read(ctx context.Context, client *kvClient, path string) (kvSettings, error) {
 	settings, err := client.readSettings(ctx, path)
 	if isPathDenied(err) {
-		p.denied = append(p.denied, visibleName(path))
+		p.denied = append(p.denied, VisibleName(path))
 		return nil, nil
 	}
 	return settings, err
@@ -118,7 +118,7 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 
 func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
 	if len(lost) > 0 {
-		t.warnf("Settings of %s are not copied (%s): %s.", t.source, strings.Join(sortedKeys(lost), ", "), reason)
+		t.warnf("Settings of %s are not copied (%s): %s.", t.source, strings.Join(SortedKeys(lost), ", "), reason)
 	}
 }
 
@@ -127,16 +127,16 @@ func (t *kvTransfer) writeSettingsFirst(ctx context.Context) error {
 	path := t.target.apiPath("data")
 	response, err := t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}})
 	if affectsAllPaths(err) {
-		return fmt.Errorf("cannot check the capabilities on %s: %w", visibleName(path), err)
+		return fmt.Errorf("cannot check the capabilities on %s: %w", VisibleName(path), err)
 	}
 
 	var granted []string // empty if the token may not ask
 	if response != nil {
-		granted = texts(response.Data[path])
+		granted = Strings(response.Data[path])
 	}
 	mayWrite := slices.Contains(granted, "update") || slices.Contains(granted, "root")
 	if len(granted) > 0 && !mayWrite {
-		return answerf("cannot write %s after its settings: the token needs the update capability on %s", t.target, visibleName(path))
+		return Responsef("cannot write %s after its settings: the token needs the update capability on %s", t.target, VisibleName(path))
 	}
 	return t.writeSettings(ctx)
 }
@@ -151,7 +151,7 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 	err := t.client.put(ctx, t.target.apiPath("metadata"), settings)
 	isFatal := t.needsSettings || affectsAllPaths(err)
 	if err != nil && isFatal {
-		return fmt.Errorf("cannot set %s on %s: %w", strings.Join(sortedKeys(settings), ", "), t.target, err)
+		return fmt.Errorf("cannot set %s on %s: %w", strings.Join(SortedKeys(settings), ", "), t.target, err)
 	}
 
 	if err != nil {

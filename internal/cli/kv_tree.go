@@ -31,7 +31,7 @@ func (k *kvClient) walk(ctx context.Context, root kvLocation, query url.Values) 
 		if err != nil {
 			return listing{}, fmt.Errorf("cannot list %s: %w", root.child(folder), err)
 		}
-		return listing{folder, texts(data["keys"])}, nil
+		return listing{folder, Strings(data["keys"])}, nil
 	}
 
 	var tree kvTree
@@ -51,12 +51,12 @@ func (k *kvClient) walk(ctx context.Context, root kvLocation, query url.Values) 
 				tree.names = append(tree.names, name)
 			}
 		}
-		k.status.set("Listing: " + countOf(len(tree.names), "secret"))
+		k.status.Set("Listing: " + CountOf(len(tree.names), "secret"))
 	}
 
 	top, err := list("")
 	if err != nil {
-		return kvTree{}, apiError("Error", err)
+		return kvTree{}, APIError("Error", err)
 	}
 	collect(top, nil)
 
@@ -79,11 +79,11 @@ func isAddressable(entry string) bool {
 }
 
 // listKVTree is kv list -recursive.
-func listKVTree(ctx context.Context, c *call, client *api.Client, mount, arg string, p page) error {
-	if p.after != "" || p.limit != 0 {
-		return usagef("-recursive lists all secrets: leave out -after and -limit")
+func listKVTree(ctx context.Context, c *Call, client *api.Client, mount, arg string, p Page) error {
+	if p.After != "" || p.Limit != 0 {
+		return Usagef("-recursive lists all secrets: leave out -after and -limit")
 	}
-	stopStatus := showStatus(c, "Listing", statusEarly)
+	stopStatus := ShowStatus(c, "Listing", StatusEarly)
 	defer stopStatus()
 
 	kv, err := newKVClient(c, client)
@@ -95,21 +95,21 @@ func listKVTree(ctx context.Context, c *call, client *api.Client, mount, arg str
 		return err
 	}
 	path := root.apiPath("metadata")
-	tree, err := kv.walk(ctx, root, p.snapshot.addTo(nil, c, path))
+	tree, err := kv.walk(ctx, root, p.Snapshot.AddTo(nil, c, path))
 	if err != nil {
 		return err
 	}
 	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
 		if !c.ErrIsTerminal { // printKeys quotes it for a terminal
-			path = visibleName(path)
+			path = VisibleName(path)
 		}
-		return c.printKeys(nil, path)
+		return c.PrintKeys(nil, path)
 	}
 
-	err = c.print(append([]string{}, tree.names...), func() string {
+	err = c.Print(append([]string{}, tree.names...), func() string {
 		rows := []string{"Keys", "----"}
 		for _, name := range tree.names {
-			rows = append(rows, c.reportName(name))
+			rows = append(rows, c.ReportName(name))
 		}
 		return strings.Join(rows, "\n")
 	})

@@ -69,8 +69,8 @@ type treeHook struct {
 	request   string // such as "PUT v2/data/a"
 	remaining atomic.Int64
 	act       func()
-	cached    bool   // marks the response as a caching proxy does
-	response  answer // replaces the server's, if set
+	cached    bool     // marks the response as a caching proxy does
+	response  Response // replaces the server's, if set
 }
 
 func newTreeTest(t *testing.T, root *api.Client) *treeTest {
@@ -140,7 +140,7 @@ func (t *treeTest) login(rules ...string) {
 	var policy strings.Builder
 	for _, rule := range rules {
 		words := strings.Fields(rule)
-		policy.WriteString(policyRule{words[0], words[1:]}.String() + "\n")
+		policy.WriteString(PolicyRule{words[0], words[1:]}.String() + "\n")
 	}
 	if err := t.root.Sys().PutPolicy("tree", policy.String()); err != nil {
 		t.Fatal(err)
@@ -179,9 +179,9 @@ func (t *treeTest) startProxy(hooks []*treeHook) *httptest.Server {
 			if hook.cached {
 				w.Header().Set("X-Cache", "HIT")
 			}
-			if hook.response.status != 0 {
-				w.WriteHeader(hook.response.status)
-				_, _ = io.WriteString(w, hook.response.body)
+			if hook.response.Status != 0 {
+				w.WriteHeader(hook.response.Status)
+				_, _ = io.WriteString(w, hook.response.Body)
 				return
 			}
 		}
@@ -207,7 +207,7 @@ func (t *treeTest) kv(line string, code int, wants ...string) string {
 	var out strings.Builder
 	env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": proxy.URL, "VAULT_TOKEN": t.token}
 	sys := IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}
-	if got := Run(ctx, strings.Split("vault kv "+line, " "), sys, Commands(Build{}), nil); got != code {
+	if got := Run(ctx, strings.Split("vault kv "+line, " "), sys, NewTable(Build{}), nil); got != code {
 		t.Errorf("kv %s: exit code %d, want %d:\n%s", line, got, code, &out)
 	}
 	for _, want := range wants {

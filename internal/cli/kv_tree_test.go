@@ -136,7 +136,7 @@ func (t *treeTest) movesSettings() {
 	t.kv("mv -dry-run v2/a v2/b", 0)
 	t.expectField("v2/metadata/b", "", "null")
 
-	t.at(2, "GET v2/data/b").response = answer{429, `{"errors":["rate limit quota exceeded"]}`}
+	t.at(2, "GET v2/data/b").response = Response{429, `{"errors":["rate limit quota exceeded"]}`}
 	if out := t.kv("mv v2/a v2/b", 0); strings.Contains(out, "WARNING") {
 		t.Error(out)
 	}
@@ -348,10 +348,10 @@ func (t *treeTest) recognisesOneMountByTwoNames() {
 	t.kv("mv v1/a team/v1/a", 0)
 	t.expect(treeData, "team/v1/a")
 
-	t.at(1, "GET sys/internal/ui/mounts/v1/a").response = ok(`{"data":{"type":"kv","path":"v1/","accessor":"same"}}`)
-	t.at(1, "GET sys/internal/ui/mounts/team/v1/a").response = ok(`{"data":{"type":"kv","path":"team/v1/","accessor":"same"}}`)
+	t.at(1, "GET sys/internal/ui/mounts/v1/a").response = OK(`{"data":{"type":"kv","path":"v1/","accessor":"same"}}`)
+	t.at(1, "GET sys/internal/ui/mounts/team/v1/a").response = OK(`{"data":{"type":"kv","path":"team/v1/","accessor":"same"}}`)
 	t.kv("mv team/v1/a v1/a", 1, "both")
-	t.at(1, "GET sys/internal/ui/mounts/team/v1/a").response = ok(`{"data":{"type":"kv","path":"v1/"}}`)
+	t.at(1, "GET sys/internal/ui/mounts/team/v1/a").response = OK(`{"data":{"type":"kv","path":"v1/"}}`)
 	t.kv("mv team/v1/a v1/a", 1, "-namespace")
 }
 
@@ -359,7 +359,7 @@ func (t *treeTest) distrustsOddResponses() {
 	t.put(treeData, "v1/a")
 	t.put(treeOther, "v1/b")
 	for _, body := range []string{`{"warnings":["wrong version"]}`, `{"errors":["no handler"]}`, "<html>", "{}", ""} {
-		t.at(1, "GET v1/b").response = answer{404, body}
+		t.at(1, "GET v1/b").response = Response{404, body}
 		t.kv("cp v1/a v1/b", 2, "cannot read v1/b")
 	}
 	t.expect(treeOther, "v1/b")
@@ -368,7 +368,7 @@ func (t *treeTest) distrustsOddResponses() {
 	t.kv("mv v1/a v1/c", 2, "cache")
 	t.expect(treeData, "v1/a")
 
-	t.at(1, "GET v1/f").response = ok(`{"data":{"keys":["../","/",".","../a","\ufffd","x\u001b[2J"]}}`)
+	t.at(1, "GET v1/f").response = OK(`{"data":{"keys":["../","/",".","../a","\ufffd","x\u001b[2J"]}}`)
 	t.kv("list -recursive v1/f", 2, `"x\x1b[2J"`, "5 paths")
 }
 
@@ -379,10 +379,10 @@ func (t *treeTest) stopsAndResumes() {
 
 	hook := t.at(1, "PUT v2/data/b/03")
 	hook.act = func() { t.interrupt() }
-	hook.response = answer{502, ""}
+	hook.response = Response{502, ""}
 	t.kv("mv -recursive v1/a v2/b", 2, "unknown   v1/a/03", "may or may not", "Interrupted", "again")
 
-	t.at(1, "DELETE v1/a/03").response = answer{502, `{"errors":["the request may or may not have taken effect"]}`} // a retry would succeed
+	t.at(1, "DELETE v1/a/03").response = Response{502, `{"errors":["the request may or may not have taken effect"]}`} // a retry would succeed
 	if out := t.kv("mv v1/a/03 v2/b/03", 2, "unknown   v1/a/03"); strings.Count(out, "may or may not") != 1 {
 		t.Errorf("want one notice of the unknown outcome:\n%s", out)
 	}
@@ -401,7 +401,7 @@ func (t *treeTest) stopsAndResumes() {
 }
 
 func (t *treeTest) checksAgainAfterRateLimit() {
-	limited := answer{429, `{"errors":["rate limit quota exceeded"]}`}
+	limited := Response{429, `{"errors":["rate limit quota exceeded"]}`}
 	t.put(treeData, "v1/a")
 	for _, request := range []string{"GET v1/a", "GET v1/b", "PUT v1/b", "DELETE v1/a"} {
 		t.at(1, request).response = limited

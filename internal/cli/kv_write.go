@@ -14,11 +14,11 @@ import (
 	"github.com/strongroom/strongroom/engine/kv/mergepatch"
 )
 
-func kvPutCommand() *command {
-	return &command{
-		name: "put", synopsis: "Store a secret",
-		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
-		help: `
+func kvPutCommand() *Command {
+	return &Command{
+		Name: "put", Synopsis: "Store a secret",
+		Usage: "[options] KEY [DATA]", Min: 1, Max: -1, Output: Fielded,
+		Help: `
 Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
 key=value. "key=@file" reads the value from a file, and "key=-" reads it from stdin. Such a value is stored byte
 for byte. If it is not UTF-8, encode it as base64 first.
@@ -32,28 +32,28 @@ expanded. Single quotes keep a value exactly. Double quotes allow escapes, such 
 
 On a terminal, "key=-" prompts without echo, and Enter is not stored. If you paste several lines, finish with
 Ctrl-D. They keep all their newlines. To type several lines, pass -non-interactive, which reads stdin until Ctrl-D.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
 			var cas int
-			mountFlag(f, &mount)
+			MountFlag(f, &mount)
 			casFlag(f, &cas)
-			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
+			return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
 				data, err := kvData(c)
 				if err != nil {
 					return err
 				}
 				if cas >= 0 { // ignoring it would overwrite the secret that it should protect
-					if err := target.requireV2("-cas"); err != nil {
+					if err := target.RequireV2("-cas"); err != nil {
 						return err
 					}
 				}
-				path := target.path("data")
-				if target.v2 {
+				path := target.Path("data")
+				if target.V2 {
 					data = versioned(data, cas)
 				}
 				secret, err := client.Logical().WriteWithContext(ctx, path, data)
 				if err != nil {
-					return apiError("Error writing data to "+c.errName(path), err)
+					return APIError("Error writing data to "+c.ErrName(path), err)
 				}
 				return printKVWritten(c, secret, path)
 			}).on(&mount)
@@ -67,11 +67,11 @@ func casFlag(f *flag.FlagSet, cas *int) {
 }
 
 // kvData is the data after the key.
-func kvData(c *call) (map[string]any, error) {
-	if len(c.args) < 2 {
-		return nil, usagef("No data to store: add key=value, key=@file or @file.json after the path")
+func kvData(c *Call) (map[string]any, error) {
+	if len(c.Args) < 2 {
+		return nil, Usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
-	return secretData(c)
+	return SecretData(c)
 }
 
 // versioned is the body of a write to a version 2 engine. A negative cas is none.
@@ -84,30 +84,30 @@ func versioned(data map[string]any, cas int) map[string]any {
 }
 
 // printKVWritten prints the answer to a write: of version 2 what is known of the new version, of version 1 nothing.
-func printKVWritten(c *call, secret *api.Secret, path string) error {
-	if secret == nil || len(secret.Data) == 0 || secret.WrapInfo != nil || c.options.field != "" {
-		return printWritten(c, secret, path)
+func printKVWritten(c *Call, secret *api.Secret, path string) error {
+	if secret == nil || len(secret.Data) == 0 || secret.WrapInfo != nil || c.Options.Field != "" {
+		return PrintWritten(c, secret, path)
 	}
-	c.warnings(secret.Warnings)
-	return c.print(secret, func() string {
+	c.Warnings(secret.Warnings)
+	return c.Print(secret, func() string {
 		return kvText(c, "Secret Path", path, kvSection{"Metadata", secret.Data})
 	})
 }
 
-func kvPatchCommand() *command {
-	return &command{
-		name: "patch", synopsis: "Change some values of a secret",
-		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
-		help: `
+func kvPatchCommand() *Command {
+	return &Command{
+		Name: "patch", Synopsis: "Change some values of a secret",
+		Usage: "[options] KEY [DATA]", Min: 1, Max: -1, Output: Fielded,
+		Help: `
 Changes only the values that you pass, and keeps the secret's other values. The result is a new version.
 Pass data as for "kv put". KV version 2 only.
 
     $ {cmd} -mount=secret app password=n3w
     $ {cmd} -mount=secret app @.env.local`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
 			var p kvPatch
-			mountFlag(f, &mount)
+			MountFlag(f, &mount)
 			casFlag(f, &p.cas)
 			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret, applies the change and writes the whole secret back. "+
 				"By default, the command tries \"patch\" first, and uses \"rw\" if the server does not allow the patch.")
@@ -120,45 +120,45 @@ Pass data as for "kv put". KV version 2 only.
 type kvPatch struct {
 	cas    int
 	method string
-	remove list
+	remove List
 }
 
-func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
-	if !target.v2 {
-		return answerf("Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"")
+func (p *kvPatch) run(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
+	if !target.V2 {
+		return Responsef("Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"")
 	}
 	if p.method != "" && p.method != "patch" && p.method != "rw" {
-		return usagef("-method must be patch or rw, not %q", p.method)
+		return Usagef("-method must be patch or rw, not %q", p.method)
 	}
-	data, err := secretData(c)
+	data, err := SecretData(c)
 	if err != nil {
 		return err
 	}
 	if len(data) == 0 && len(p.remove) == 0 {
-		return usagef("No data to store: add key=value, key=@file or @file.json after the path")
+		return Usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
-	path := target.path("data")
+	path := target.Path("data")
 	secret, err := p.send(ctx, c, client, path, data)
 	if err != nil {
-		return apiError("Error writing data to "+c.errName(path), err)
+		return APIError("Error writing data to "+c.ErrName(path), err)
 	}
 	if secret == nil {
-		return answerf("No value found at %s", c.errName(path))
+		return Responsef("No value found at %s", c.ErrName(path))
 	}
 	return printKVWritten(c, secret, path)
 }
 
-func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
+func (p *kvPatch) send(ctx context.Context, c *Call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
 	patch := maps.Clone(data)
 	for _, key := range p.remove {
 		patch[key] = nil
 	}
 	if p.method == "rw" {
-		alsoNeeds(c, path, "update")
+		AlsoNeeds(c, path, "update")
 		return p.readThenWrite(ctx, client, path, patch)
 	}
 	secret, err := client.Logical().JSONMergePatch(ctx, path, versioned(patch, p.cas))
-	if isStatus(err, http.StatusNotFound) {
+	if IsStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	if p.method == "patch" || !notAllowed(err) {
@@ -168,8 +168,8 @@ func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path st
 	if secret, err = p.readThenWrite(ctx, client, path, patch); err != nil {
 		return nil, err
 	}
-	if isStatus(refused, http.StatusForbidden) && secret != nil {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! This token lacks the \"patch\" capability on %s, so the whole secret was read and written back. "+
+	if IsStatus(refused, http.StatusForbidden) && secret != nil {
+		c.Warn(fmt.Sprintf("WARNING! This token lacks the \"patch\" capability on %s, so the whole secret was read and written back. "+
 			"Grant the capability, or pass -method=rw to skip this warning.", path))
 	}
 	return secret, nil
@@ -214,57 +214,57 @@ func readVersion(ctx context.Context, client *api.Client, path string, n int) (d
 	return data, int(parsed), nil
 }
 
-func kvRollbackCommand() *command {
-	return &command{
-		name: "rollback", synopsis: "Make an older version the current one",
-		usage: "[options] KEY", min: 1, max: 1, output: fielded,
-		help: `
+func kvRollbackCommand() *Command {
+	return &Command{
+		Name: "rollback", Synopsis: "Make an older version the current one",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: Fielded,
+		Help: `
 Writes the data of an older version as a new version. KV version 2 only.
 
     $ {cmd} -mount=secret -version=2 app`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var mount string
 			var version int
-			mountFlag(f, &mount)
+			MountFlag(f, &mount)
 			f.IntVar(&version, "version", 0, "Version to roll back to.")
-			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
+			return kvRequest(func(ctx context.Context, c *Call, client *api.Client, target KVTarget) error {
 				if version < 1 {
-					return usagef("Name the version to restore, such as -version=2. To list the versions, run \"vault kv metadata get\".")
+					return Usagef("Name the version to restore, such as -version=2. To list the versions, run \"vault kv metadata get\".")
 				}
-				if err := target.requireV2("Rollback"); err != nil {
+				if err := target.RequireV2("Rollback"); err != nil {
 					return err
 				}
-				return rollbackKV(ctx, c, client, target.path("data"), version)
+				return rollbackKV(ctx, c, client, target.Path("data"), version)
 			}).on(&mount)
 		},
 	}
 }
 
-func rollbackKV(ctx context.Context, c *call, client *api.Client, path string, version int) error {
-	alsoNeeds(c, path, "update")
+func rollbackKV(ctx context.Context, c *Call, client *api.Client, path string, version int) error {
+	AlsoNeeds(c, path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {
-		return apiError("Error reading "+c.errName(path), err)
+		return APIError("Error reading "+c.ErrName(path), err)
 	}
 	if current == 0 {
-		return answerf("No value found at %s", c.errName(path))
+		return Responsef("No value found at %s", c.ErrName(path))
 	}
 	old, found, err := readVersion(ctx, client, path, version)
 	if err != nil {
-		return apiError("Error reading "+c.errName(path), err)
+		return APIError("Error reading "+c.ErrName(path), err)
 	}
 	switch {
 	case found == 0:
-		return answerf("No value found at %s for version %d", c.errName(path), version)
+		return Responsef("No value found at %s for version %d", c.ErrName(path), version)
 	case old == nil:
-		return answerf("Version %d of %s is deleted or destroyed: there is nothing to roll back to", version, path)
+		return Responsef("Version %d of %s is deleted or destroyed: there is nothing to roll back to", version, path)
 	}
 	secret, err := client.Logical().WriteWithContext(ctx, path, versioned(old, current))
 	if err != nil {
-		return apiError("Error writing data to "+c.errName(path), err)
+		return APIError("Error writing data to "+c.ErrName(path), err)
 	}
 	if secret == nil {
-		return answerf("The server returned no details of the new version at %s", path)
+		return Responsef("The server returned no details of the new version at %s", path)
 	}
-	return c.printSecret(secret)
+	return c.PrintSecret(secret)
 }

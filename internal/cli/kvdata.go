@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// kvParser turns the data arguments of write, kv put and similar commands into a request body:
+// KVParser turns the data arguments of write, kv put and similar commands into a request body:
 //
 //	key=value      a string; repeating the key creates a list
 //	key=@file      the contents of a file
@@ -27,13 +27,13 @@ import (
 //	-              a JSON object on stdin
 //
 // Numbers in JSON keep their digits. Stdin can be named once. Later arguments add to earlier ones.
-type kvParser struct {
-	stdin io.Reader // nil once it has been read
-	// prompt asks for the value of key=-. It is nil unless stdin is a terminal.
-	prompt func(key string) ([]byte, error)
-	// isSecret reports whether the server stores the values as a secret, so that a file must keep its bytes.
+type KVParser struct {
+	Stdin io.Reader // nil once it has been read
+	// Prompt asks for the value of key=-. It is nil unless stdin is a terminal.
+	Prompt func(key string) ([]byte, error)
+	// IsSecret reports whether the server stores the values as a secret, so that a file must keep its bytes.
 	// It may send a request, so it is called only when the result matters.
-	isSecret func() bool
+	IsSecret func() bool
 	data     map[string]any
 	warnings []string
 
@@ -41,7 +41,7 @@ type kvParser struct {
 	fromEnv    map[string]bool // keys that a later key=value replaces, because a variable cannot be a list
 }
 
-func (p *kvParser) parse(args []string) (map[string]any, error) {
+func (p *KVParser) parse(args []string) (map[string]any, error) {
 	p.data = map[string]any{}
 	p.fromEnv = map[string]bool{}
 	for i, arg := range args {
@@ -52,7 +52,7 @@ func (p *kvParser) parse(args []string) (map[string]any, error) {
 	return p.data, nil
 }
 
-func (p *kvParser) add(position int, arg string) error {
+func (p *KVParser) add(position int, arg string) error {
 	switch {
 	case arg == "":
 		return nil
@@ -77,7 +77,7 @@ func (p *kvParser) add(position int, arg string) error {
 	if !ok || key == "" {
 		return fmt.Errorf("data argument %d is not key=value: if a value contains spaces, put it in quotes", position) // the argument may be a secret
 	}
-	value, err := p.value(key, value)
+	value, err := p.Value(key, value)
 	if err != nil {
 		return err
 	}
@@ -85,10 +85,10 @@ func (p *kvParser) add(position int, arg string) error {
 	return nil
 }
 
-func (p *kvParser) value(key, text string) (string, error) {
+func (p *KVParser) Value(key, text string) (string, error) {
 	switch {
 	case text == "-" && p.promptsFor(key):
-		content, err := p.prompt(key)
+		content, err := p.Prompt(key)
 		if err != nil {
 			return "", err
 		}
@@ -111,22 +111,22 @@ func (p *kvParser) value(key, text string) (string, error) {
 	return text, nil
 }
 
-func (p *kvParser) promptsFor(key string) bool {
-	if p.prompt == nil {
+func (p *KVParser) promptsFor(key string) bool {
+	if p.Prompt == nil {
 		return false
 	}
-	return !isDocumentField(key) || p.isSecret()
+	return !isDocumentField(key) || p.IsSecret()
 }
 
 // decoded returns the value for the file that arg names. A secret keeps the file's bytes, or is refused. A setting, such
 // as a certificate or a policy, is converted to plain UTF-8 with a warning.
-func (p *kvParser) decoded(arg string, content []byte) (string, error) {
+func (p *KVParser) decoded(arg string, content []byte) (string, error) {
 	text, err := usertext.Decode(content)
 	switch {
 	case err != nil:
 		return "", notText(arg, err)
 	case text == string(content):
-	case p.isSecret():
+	case p.IsSecret():
 		if text, err = usertext.Exact(content); err != nil {
 			return "", notText(arg, err)
 		}
@@ -142,13 +142,13 @@ func (p *kvParser) decoded(arg string, content []byte) (string, error) {
 	return text, nil
 }
 
-func (p *kvParser) warn(arg, text string) { p.warnings = append(p.warnings, arg+": "+text) }
+func (p *KVParser) warn(arg, text string) { p.warnings = append(p.warnings, arg+": "+text) }
 
 func notText(what string, err error) error {
 	return fmt.Errorf("%s: %w. To keep the exact bytes, encode them: NAME=\"$(base64 -w0 FILE)\"", what, err)
 }
 
-func (p *kvParser) set(key, value string) {
+func (p *KVParser) set(key, value string) {
 	if p.fromEnv[key] {
 		delete(p.fromEnv, key)
 		delete(p.data, key)
@@ -164,19 +164,19 @@ func (p *kvParser) set(key, value string) {
 	}
 }
 
-func (p *kvParser) readStdin() ([]byte, error) {
-	if p.stdin == nil {
+func (p *KVParser) readStdin() ([]byte, error) {
+	if p.Stdin == nil {
 		return nil, errors.New("stdin is used twice, but can be read only once")
 	}
-	content, err := io.ReadAll(p.stdin)
-	p.stdin = nil
+	content, err := io.ReadAll(p.Stdin)
+	p.Stdin = nil
 	if err != nil {
 		return nil, fmt.Errorf("error reading stdin: %w", err)
 	}
 	return content, nil
 }
 
-func (p *kvParser) addJSON(source string, text []byte) error {
+func (p *KVParser) addJSON(source string, text []byte) error {
 	var object map[string]any
 	decoded, err := usertext.Decode(text)
 	if err == nil {
@@ -191,19 +191,19 @@ func (p *kvParser) addJSON(source string, text []byte) error {
 	return nil
 }
 
-// data parses the arguments after the first n as settings or parameters.
-func (c *call) data(n int) (map[string]any, error) {
-	return parseData(c, n, kvParser{isSecret: func() bool { return false }})
+// Data parses the arguments after the first n as settings or parameters.
+func (c *Call) Data(n int) (map[string]any, error) {
+	return parseData(c, n, KVParser{IsSecret: func() bool { return false }})
 }
 
-// secretData parses the arguments after the first as the values of a secret.
-func secretData(c *call) (map[string]any, error) {
-	return parseData(c, 1, kvParser{isSecret: func() bool { return true }, acceptsEnv: true})
+// SecretData parses the arguments after the first as the values of a secret.
+func SecretData(c *Call) (map[string]any, error) {
+	return parseData(c, 1, KVParser{IsSecret: func() bool { return true }, acceptsEnv: true})
 }
 
-// dataFor parses the arguments after the first as the body of a write to path, which may or may not hold a secret.
-func dataFor(ctx context.Context, c *call, client *api.Client, path string) (map[string]any, error) {
-	return parseData(c, 1, kvParser{isSecret: sync.OnceValue(func() bool { return storesSecrets(ctx, client, path) })})
+// DataFor parses the arguments after the first as the body of a write to path, which may or may not hold a secret.
+func DataFor(ctx context.Context, c *Call, client *api.Client, path string) (map[string]any, error) {
+	return parseData(c, 1, KVParser{IsSecret: sync.OnceValue(func() bool { return storesSecrets(ctx, client, path) })})
 }
 
 // storesSecrets reports whether the server returns what is written to path unchanged. If the mount's type is unknown it
@@ -212,27 +212,27 @@ func storesSecrets(ctx context.Context, client *api.Client, path string) bool {
 	if first, _, _ := strings.Cut(path, "/"); first == "sys" || first == "auth" {
 		return path == "sys/wrapping/wrap"
 	}
-	return slices.Contains([]string{"", "kv", "generic", "cubbyhole", "ns_cubbyhole"}, mountType(ctx, client, path))
+	return slices.Contains([]string{"", "kv", "generic", "cubbyhole", "ns_cubbyhole"}, MountType(ctx, client, path))
 }
 
-// mountType returns the type of the engine that serves path, or "" if the server does not say.
-func mountType(ctx context.Context, client *api.Client, path string) string {
+// MountType returns the type of the engine that serves path, or "" if the server does not say.
+func MountType(ctx context.Context, client *api.Client, path string) string {
 	mount, err := preflight(ctx, client, path)
 	if err != nil || mount == nil {
 		return ""
 	}
-	return stringField(mount, "type")
+	return StringField(mount, "type")
 }
 
-func parseData(c *call, n int, parser kvParser) (map[string]any, error) {
-	parser.stdin = c.Stdin
-	parser.prompt = valuePrompt(c)
-	data, err := parser.parse(c.args[n:])
+func parseData(c *Call, n int, parser KVParser) (map[string]any, error) {
+	parser.Stdin = c.Stdin
+	parser.Prompt = ValuePrompt(c)
+	data, err := parser.parse(c.Args[n:])
 	if err != nil {
-		return nil, usagef("Cannot read the data: %w", err)
+		return nil, Usagef("Cannot read the data: %w", err)
 	}
 	for _, warning := range parser.warnings {
-		c.complain(ansiYellow, "WARNING! "+warning)
+		c.Warn("WARNING! " + warning)
 	}
 	return data, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // addFile adds the keys of a JSON object or a .env file. The content decides which, because a pipe has no name.
-func (p *kvParser) addFile(source string, content []byte) error {
+func (p *KVParser) addFile(source string, content []byte) error {
 	jsonErr := p.addJSON(source, content)
 	hasJSONName := strings.EqualFold(filepath.Ext(source), ".json")
 	if jsonErr == nil || !p.acceptsEnv || hasJSONName {

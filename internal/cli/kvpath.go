@@ -8,65 +8,65 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func mountFlag(f *flag.FlagSet, mount *string) {
+func MountFlag(f *flag.FlagSet, mount *string) {
 	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted. The argument is then the secret's path within that mount. "+
 		"Without this flag, the argument is the mount path followed by the secret's path.")
 }
 
-// kvTarget is a secret, or a folder of them, in a KV engine.
-type kvTarget struct {
-	mount string // with a slash at the end; empty if the server did not tell
-	key   string
-	v2    bool
+// KVTarget is a secret, or a folder of them, in a KV engine.
+type KVTarget struct {
+	Mount string // with a slash at the end; empty if the server did not tell
+	Key   string
+	V2    bool
 }
 
-// path is where the API has a section of the target. Version 1 has no sections.
-func (t kvTarget) path(section string) string {
-	if !t.v2 {
-		return cleanPath(t.mount + t.key)
+// Path is where the API has a section of the target. Version 1 has no sections.
+func (t KVTarget) Path(section string) string {
+	if !t.V2 {
+		return CleanPath(t.Mount + t.Key)
 	}
-	return cleanPath(t.mount + section + "/" + t.key)
+	return CleanPath(t.Mount + section + "/" + t.Key)
 }
 
-// requireV2 refuses what only version 2 can do.
-func (t kvTarget) requireV2(what string) error {
-	if t.v2 {
+// RequireV2 refuses what only version 2 can do.
+func (t KVTarget) RequireV2(what string) error {
+	if t.V2 {
 		return nil
 	}
-	return usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %s\"",
-		what, cleanPath(t.mount), shellWord(exactSpelling(cleanPath(t.mount))))
+	return Usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %s\"",
+		what, CleanPath(t.Mount), ShellWord(exactSpelling(CleanPath(t.Mount))))
 }
 
-func (t kvTarget) child(name string) kvTarget {
-	t.key = strings.TrimPrefix(t.key+"/"+name, "/")
+func (t KVTarget) Child(name string) KVTarget {
+	t.Key = strings.TrimPrefix(t.Key+"/"+name, "/")
 	return t
 }
 
-// resolveKV asks the server which engine the argument lies in, and splits it there.
-func resolveKV(ctx context.Context, c *call, client *api.Client, mount, arg string) (kvTarget, error) {
-	full := cleanPath(arg)
+// ResolveKV asks the server which engine the argument lies in, and splits it there.
+func ResolveKV(ctx context.Context, c *Call, client *api.Client, mount, arg string) (KVTarget, error) {
+	full := CleanPath(arg)
 	ask := full
 	if mount != "" {
-		ask = cleanPath(mount)
-		full = cleanPath(ask + "/" + full)
+		ask = CleanPath(mount)
+		full = CleanPath(ask + "/" + full)
 	}
 	if full == "" {
-		return kvTarget{}, usagef("The path is empty: name a secret, such as secret/app")
+		return KVTarget{}, Usagef("The path is empty: name a secret, such as secret/app")
 	}
 	answer, err := preflight(ctx, client, ask)
 	if err != nil {
-		return kvTarget{}, err
+		return KVTarget{}, err
 	}
 	if answer == nil {
-		return kvTarget{key: full}, nil // a server that does not tell has no version 2
+		return KVTarget{Key: full}, nil // a server that does not tell has no version 2
 	}
-	target := kvTarget{key: full}
-	target.mount, _ = answer.Data["path"].(string)
+	target := KVTarget{Key: full}
+	target.Mount, _ = answer.Data["path"].(string)
 	if options, ok := answer.Data["options"].(map[string]any); ok {
-		target.v2 = options["version"] == "2"
+		target.V2 = options["version"] == "2"
 	}
-	target.key = strings.TrimPrefix(strings.TrimPrefix(full+"/", target.mount), "/")
-	target.key = strings.TrimSuffix(target.key, "/")
+	target.Key = strings.TrimPrefix(strings.TrimPrefix(full+"/", target.Mount), "/")
+	target.Key = strings.TrimSuffix(target.Key, "/")
 	return target, nil
 }
 

@@ -9,58 +9,58 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// page is the part of a list to fetch; the zero page is all of it.
-type page struct {
-	after    string
-	limit    int
-	snapshot snapshotID
+// Page is the part of a list to fetch; the zero page is all of it.
+type Page struct {
+	After    string
+	Limit    int
+	Snapshot SnapshotID
 }
 
-func (p *page) declare(f *flag.FlagSet) {
-	f.StringVar(&p.after, "after", "", "List only the keys that sort after this key.")
-	f.IntVar(&p.limit, "limit", 0, "Maximum number of keys to list. 0 lists all keys.")
-	p.snapshot.registerFlags(f)
+func (p *Page) Declare(f *flag.FlagSet) {
+	f.StringVar(&p.After, "after", "", "List only the keys that sort after this key.")
+	f.IntVar(&p.Limit, "limit", 0, "Maximum number of keys to list. 0 lists all keys.")
+	p.Snapshot.RegisterFlags(f)
 }
 
-// list fetches the page of the keys below path; nil is none.
-func (p *page) list(ctx context.Context, c *call, client *api.Client, path string) (*api.Secret, error) {
-	if *p == (page{}) {
+// List fetches the page of the keys below path; nil is none.
+func (p *Page) List(ctx context.Context, c *Call, client *api.Client, path string) (*api.Secret, error) {
+	if *p == (Page{}) {
 		return client.Logical().ListWithContext(ctx, path)
 	}
-	return p.read(ctx, c, client, path, "list")
+	return p.Read(ctx, c, client, path, "list")
 }
 
-// read fetches the page by a GET that is a list, or a scan, in its query.
-func (p *page) read(ctx context.Context, c *call, client *api.Client, path, verb string) (*api.Secret, error) {
-	query := p.snapshot.addTo(map[string][]string{verb: {"true"}}, c, path)
-	if p.after != "" {
-		query["after"] = []string{p.after}
+// Read fetches the page by a GET that is a list, or a scan, in its query.
+func (p *Page) Read(ctx context.Context, c *Call, client *api.Client, path, verb string) (*api.Secret, error) {
+	query := p.Snapshot.AddTo(map[string][]string{verb: {"true"}}, c, path)
+	if p.After != "" {
+		query["after"] = []string{p.After}
 	}
-	if p.limit != 0 {
-		query["limit"] = []string{strconv.Itoa(p.limit)}
+	if p.Limit != 0 {
+		query["limit"] = []string{strconv.Itoa(p.Limit)}
 	}
 	secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
-	if isStatus(err, http.StatusNotFound) {
+	if IsStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	return secret, err
 }
 
-// snapshotID is the -snapshot-id flag of a read command. Empty selects the live data.
-type snapshotID string
+// SnapshotID is the -snapshot-id flag of a read command. Empty selects the live data.
+type SnapshotID string
 
-func (id *snapshotID) registerFlags(f *flag.FlagSet) {
+func (id *SnapshotID) RegisterFlags(f *flag.FlagSet) {
 	f.StringVar((*string)(id), "snapshot-id", "",
 		"Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
 }
 
-// addTo adds the snapshot's ID to query, which may be nil.
-func (id snapshotID) addTo(query map[string][]string, c *call, path string) map[string][]string {
+// AddTo adds the snapshot's ID to query, which may be nil.
+func (id SnapshotID) AddTo(query map[string][]string, c *Call, path string) map[string][]string {
 	if id == "" {
 		return query
 	}
 
-	alsoNeeds(c, path, "recover")
+	AlsoNeeds(c, path, "recover")
 	if query == nil {
 		query = map[string][]string{}
 	}

@@ -10,7 +10,7 @@ import (
 // lockoutFlags say when an auth method locks out who fails to log in.
 type lockoutFlags struct {
 	threshold       uint
-	duration, reset ttl
+	duration, reset TTL
 	disable         bool
 }
 
@@ -22,17 +22,17 @@ func (l *lockoutFlags) declare(f *flag.FlagSet) {
 }
 
 // changes is what was given, or nil.
-func (l *lockoutFlags) changes(c *call) *api.TuneUserLockoutConfigInput {
+func (l *lockoutFlags) changes(c *Call) *api.TuneUserLockoutConfigInput {
 	var input api.TuneUserLockoutConfigInput
 	set := func(flag, value string, field **string) {
-		if c.given(flag) {
+		if c.Given(flag) {
 			*field = &value
 		}
 	}
 	set("user-lockout-threshold", strconv.FormatUint(uint64(l.threshold), 10), &input.LockoutThreshold)
 	set("user-lockout-duration", l.duration.Duration.String(), &input.LockoutDuration)
 	set("user-lockout-counter-reset-duration", l.reset.Duration.String(), &input.LockoutCounterResetDuration)
-	if c.given("user-lockout-disable") {
+	if c.Given("user-lockout-disable") {
 		input.DisableLockout = &l.disable
 	}
 	if input == (api.TuneUserLockoutConfigInput{}) {

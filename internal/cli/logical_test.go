@@ -11,12 +11,12 @@ const role = `{"request_id":"r1","lease_id":"","lease_duration":0,"renewable":fa
 	`"alias_name_source":"serviceaccount_uid","token_ttl":86400,"token_max_ttl":0,"token_period":0,"token_no_default_policy":false,"ttl":"1h"}}`
 
 func TestRead(t *testing.T) {
-	database := map[string]answer{"GET database/creds/app": ok(`{"lease_id":"database/creds/app/1","lease_duration":3600,"renewable":true,` +
+	database := map[string]Response{"GET database/creds/app": OK(`{"lease_id":"database/creds/app/1","lease_duration":3600,"renewable":true,` +
 		`"data":{"password":"p","username":"u"},"warnings":["the first warning","and a second that is so long that it does not fit on a line of the usual width of a terminal"]}`)}
-	runGolden(t, []goldenCase{{
-		args:    []string{"read", "/auth/kubernetes/role/app"},
-		answers: map[string]answer{"GET auth/kubernetes/role/app": ok(role)},
-		stdout: `Key                            Value
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"read", "/auth/kubernetes/role/app"},
+		Responses: map[string]Response{"GET auth/kubernetes/role/app": OK(role)},
+		Stdout: `Key                            Value
 ---                            -----
 alias_name_source              serviceaccount_uid
 bound_service_account_names    [default]
@@ -27,13 +27,13 @@ token_ttl                      24h
 ttl                            1h
 `,
 	}, {
-		args:    []string{"read", "-field=token_ttl", "auth/kubernetes/role/app"},
-		answers: map[string]answer{"GET auth/kubernetes/role/app": ok(role)},
-		stdout:  "86400",
+		Args:      []string{"read", "-field=token_ttl", "auth/kubernetes/role/app"},
+		Responses: map[string]Response{"GET auth/kubernetes/role/app": OK(role)},
+		Stdout:    "86400",
 	}, {
-		args:    []string{"read", "-format=json", "old/app"},
-		answers: map[string]answer{"GET old/app": ok(`{"request_id":"r1","lease_duration":2764800,"data":{"n":12345678901234567890,"s":"a"}}`)},
-		stdout: `{
+		Args:      []string{"read", "-format=json", "old/app"},
+		Responses: map[string]Response{"GET old/app": OK(`{"request_id":"r1","lease_duration":2764800,"data":{"n":12345678901234567890,"s":"a"}}`)},
+		Stdout: `{
   "request_id": "r1",
   "lease_id": "",
   "lease_duration": 2764800,
@@ -46,13 +46,13 @@ ttl                            1h
 }
 `,
 	}, {
-		args:    []string{"read", "old/app"},
-		answers: map[string]answer{"GET old/app": ok(`{"lease_duration":2764800,"data":{"foo":"bar"}}`)},
-		stdout:  "Key                 Value\n---                 -----\nrefresh_interval    768h\nfoo                 bar\n",
+		Args:      []string{"read", "old/app"},
+		Responses: map[string]Response{"GET old/app": OK(`{"lease_duration":2764800,"data":{"foo":"bar"}}`)},
+		Stdout:    "Key                 Value\n---                 -----\nrefresh_interval    768h\nfoo                 bar\n",
 	}, {
-		args:    []string{"read", "database/creds/app"},
-		answers: database,
-		stdout: `Key                Value
+		Args:      []string{"read", "database/creds/app"},
+		Responses: database,
+		Stdout: `Key                Value
 ---                -----
 lease_id           database/creds/app/1
 lease_duration     1h
@@ -60,7 +60,7 @@ lease_renewable    true
 password           p
 username           u
 `,
-		stderr: `WARNING! The server says:
+		Stderr: `WARNING! The server says:
 
   * the first warning
 
@@ -69,17 +69,17 @@ username           u
 
 `,
 	}, {
-		args:    []string{"read", "-format=raw", "x"},
-		answers: map[string]answer{"GET x": ok(`{"data" : {"a":"b"}}`)},
-		stdout:  `{"data" : {"a":"b"}}`,
+		Args:      []string{"read", "-format=raw", "x"},
+		Responses: map[string]Response{"GET x": OK(`{"data" : {"a":"b"}}`)},
+		Stdout:    `{"data" : {"a":"b"}}`,
 	}, {
-		args:    []string{"read", "pki/certs", "common_name=x", "alt=a", "alt=b"},
-		answers: map[string]answer{"GET pki/certs?alt=a&alt=b&common_name=x": ok(`{"data":{"a":"b"}}`)},
-		stdout:  "Key    Value\n---    -----\na      b\n",
+		Args:      []string{"read", "pki/certs", "common_name=x", "alt=a", "alt=b"},
+		Responses: map[string]Response{"GET pki/certs?alt=a&alt=b&common_name=x": OK(`{"data":{"a":"b"}}`)},
+		Stdout:    "Key    Value\n---    -----\na      b\n",
 	}, {
-		args:   []string{"read", "none"},
-		code:   2,
-		stderr: "No value found at none\n",
+		Args:   []string{"read", "none"},
+		Code:   2,
+		Stderr: "No value found at none\n",
 	}})
 }
 
@@ -88,88 +88,88 @@ func TestWrite(t *testing.T) {
 	if err := os.WriteFile(ca, []byte("PEM\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	runGolden(t, []goldenCase{{
-		name: "the walkthrough's configuration of the Kubernetes method",
-		args: []string{"write", "auth/kubernetes/config", "token_reviewer_jwt=ey.J", "kubernetes_host=https://kubernetes.default.svc", "kubernetes_ca_cert=@" + ca},
-		answers: map[string]answer{
-			"PUT auth/kubernetes/config": noContent,
+	RunGolden(t, []GoldenCase{{
+		Name: "the walkthrough's configuration of the Kubernetes method",
+		Args: []string{"write", "auth/kubernetes/config", "token_reviewer_jwt=ey.J", "kubernetes_host=https://kubernetes.default.svc", "kubernetes_ca_cert=@" + ca},
+		Responses: map[string]Response{
+			"PUT auth/kubernetes/config": NoContent,
 		},
-		stdout: "Success! Data written to: auth/kubernetes/config\n",
-		sent:   []string{`PUT auth/kubernetes/config {"kubernetes_ca_cert":"PEM\n","kubernetes_host":"https://kubernetes.default.svc","token_reviewer_jwt":"ey.J"}`},
+		Stdout: "Success! Data written to: auth/kubernetes/config\n",
+		Sent:   []string{`PUT auth/kubernetes/config {"kubernetes_ca_cert":"PEM\n","kubernetes_host":"https://kubernetes.default.svc","token_reviewer_jwt":"ey.J"}`},
 	}, {
-		args:    []string{"write", "auth/kubernetes/config", "a=b"},
-		answers: map[string]answer{"PUT auth/kubernetes/config": {403, `{"errors":["permission denied"]}`}},
-		code:    2,
-		stderr: "Error writing data to auth/kubernetes/config: Error making API request.\n\nURL: PUT {url}/v1/auth/kubernetes/config\n" +
+		Args:      []string{"write", "auth/kubernetes/config", "a=b"},
+		Responses: map[string]Response{"PUT auth/kubernetes/config": {403, `{"errors":["permission denied"]}`}},
+		Code:      2,
+		Stderr: "Error writing data to auth/kubernetes/config: Error making API request.\n\nURL: PUT {url}/v1/auth/kubernetes/config\n" +
 			"Code: 403. Errors:\n\n* permission denied\n",
 	}, {
-		args:    []string{"write", "-f", "transit/keys/k"},
-		answers: map[string]answer{"PUT transit/keys/k": ok(`{"data":{"name":"k"}}`)},
-		stdout:  "Key     Value\n---     -----\nname    k\n",
-		sent:    []string{"PUT transit/keys/k {}"},
+		Args:      []string{"write", "-f", "transit/keys/k"},
+		Responses: map[string]Response{"PUT transit/keys/k": OK(`{"data":{"name":"k"}}`)},
+		Stdout:    "Key     Value\n---     -----\nname    k\n",
+		Sent:      []string{"PUT transit/keys/k {}"},
 	}, {
-		name:    "only a warning in the answer",
-		args:    []string{"write", "x", "a=b"},
-		answers: map[string]answer{"PUT x": ok(`{"warnings":["be careful"]}`)},
-		stdout:  "Success! Data written to: x\n",
-		stderr:  "WARNING! The server says:\n\n  * be careful\n\n",
+		Name:      "only a warning in the answer",
+		Args:      []string{"write", "x", "a=b"},
+		Responses: map[string]Response{"PUT x": OK(`{"warnings":["be careful"]}`)},
+		Stdout:    "Success! Data written to: x\n",
+		Stderr:    "WARNING! The server says:\n\n  * be careful\n\n",
 	}, {
-		args:   []string{"write", "x"},
-		code:   1,
-		stderr: "No data to send: add key=value arguments, or pass -force to send an empty request\n",
+		Args:   []string{"write", "x"},
+		Code:   1,
+		Stderr: "No data to send: add key=value arguments, or pass -force to send an empty request\n",
 	}, {
-		args:   []string{"write", "x", "novalue"},
-		code:   1,
-		stderr: "Cannot read the data: data argument 1 is not key=value: if a value contains spaces, put it in quotes\n",
+		Args:   []string{"write", "x", "novalue"},
+		Code:   1,
+		Stderr: "Cannot read the data: data argument 1 is not key=value: if a value contains spaces, put it in quotes\n",
 	}, {
-		args:    []string{"write", "-field=a", "x", "b=c"},
-		answers: map[string]answer{"PUT x": noContent},
-		code:    1,
-		stderr:  "The write succeeded, but its response is empty and has no field \"a\": leave out -field\n",
+		Args:      []string{"write", "-field=a", "x", "b=c"},
+		Responses: map[string]Response{"PUT x": NoContent},
+		Code:      1,
+		Stderr:    "The write succeeded, but its response is empty and has no field \"a\": leave out -field\n",
 	}, {
-		args:    []string{"patch", "pki/roles/r", "a=b"},
-		answers: map[string]answer{"PATCH pki/roles/r": ok(`{"data":{"a":"b"}}`)},
-		stdout:  "Key    Value\n---    -----\na      b\n",
-		sent:    []string{`PATCH pki/roles/r {"a":"b"}`},
+		Args:      []string{"patch", "pki/roles/r", "a=b"},
+		Responses: map[string]Response{"PATCH pki/roles/r": OK(`{"data":{"a":"b"}}`)},
+		Stdout:    "Key    Value\n---    -----\na      b\n",
+		Sent:      []string{`PATCH pki/roles/r {"a":"b"}`},
 	}, {
-		args:    []string{"delete", "auth/kubernetes/role/app"},
-		answers: map[string]answer{"DELETE auth/kubernetes/role/app": noContent},
-		stdout:  "Success! Data deleted (if it existed) at: auth/kubernetes/role/app\n",
+		Args:      []string{"delete", "auth/kubernetes/role/app"},
+		Responses: map[string]Response{"DELETE auth/kubernetes/role/app": NoContent},
+		Stdout:    "Success! Data deleted (if it existed) at: auth/kubernetes/role/app\n",
 	}, {
-		args:    []string{"list", "auth/kubernetes/role/"},
-		answers: map[string]answer{"GET auth/kubernetes/role?list=true": ok(`{"data":{"keys":["app","argocd"]}}`)},
-		stdout:  "Keys\n----\napp\nargocd\n",
+		Args:      []string{"list", "auth/kubernetes/role/"},
+		Responses: map[string]Response{"GET auth/kubernetes/role?list=true": OK(`{"data":{"keys":["app","argocd"]}}`)},
+		Stdout:    "Keys\n----\napp\nargocd\n",
 	}, {
-		args:    []string{"list", "-format=yaml", "x"},
-		answers: map[string]answer{"GET x?list=true": ok(`{"data":{"keys":["app","argocd"]}}`)},
-		stdout:  "- app\n- argocd\n",
+		Args:      []string{"list", "-format=yaml", "x"},
+		Responses: map[string]Response{"GET x?list=true": OK(`{"data":{"keys":["app","argocd"]}}`)},
+		Stdout:    "- app\n- argocd\n",
 	}, {
-		args:   []string{"list", "x"},
-		code:   2,
-		stderr: "No value found at x\n",
+		Args:   []string{"list", "x"},
+		Code:   2,
+		Stderr: "No value found at x\n",
 	}, {
-		args:    []string{"path-help", "secret"},
-		answers: map[string]answer{"GET secret?help=1": ok(`{"help":"Keeps secrets.","see_also":null,"openapi":null}`)},
-		stdout:  "Keeps secrets.\n",
+		Args:      []string{"path-help", "secret"},
+		Responses: map[string]Response{"GET secret?help=1": OK(`{"help":"Keeps secrets.","see_also":null,"openapi":null}`)},
+		Stdout:    "Keeps secrets.\n",
 	}})
 }
 
 // A cell cannot break out of its row, whatever a secret holds.
 func TestCellsWithOddCharacters(t *testing.T) {
-	server := serve(t, map[string]answer{"GET x": ok(`{"data":{"a":"1\u001f2 | 3","umlaut":"ü","ключ":"v"}}`)})
-	got := newTerminal(t, server).run("read", "x")
+	server := Serve(t, map[string]Response{"GET x": OK(`{"data":{"a":"1\u001f2 | 3","umlaut":"ü","ключ":"v"}}`)})
+	got := NewTerminal(t, server).Run("read", "x")
 	want := "Key       Value\n---       -----\na         1 2 | 3\numlaut    ü\nключ      v\n"
-	if got.stdout != want {
-		t.Errorf("%q, want %q", got.stdout, want)
+	if got.Stdout != want {
+		t.Errorf("%q, want %q", got.Stdout, want)
 	}
 }
 
 func TestFieldOnATerminalEndsInANewline(t *testing.T) {
-	server := serve(t, map[string]answer{"GET x": ok(`{"data":{"a":"b"}}`)})
-	term := newTerminal(t, server)
-	term.outIsTTY = true
-	if got := term.run("read", "-field=a", "x"); got.stdout != "b\n" {
-		t.Errorf("%q", got.stdout)
+	server := Serve(t, map[string]Response{"GET x": OK(`{"data":{"a":"b"}}`)})
+	term := NewTerminal(t, server)
+	term.OutIsTTY = true
+	if got := term.Run("read", "-field=a", "x"); got.Stdout != "b\n" {
+		t.Errorf("%q", got.Stdout)
 	}
 }
 
@@ -181,55 +181,55 @@ func TestPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := `{"policy":"path \"secret/data/longhorn-r2\" {\n  capabilities = [\"read\"]\n}\n"}`
-	runGolden(t, []goldenCase{{
-		name:    "policy write from a heredoc",
-		args:    []string{"policy", "write", "Longhorn-r2-policy", "-"},
-		stdin:   rules,
-		answers: map[string]answer{"PUT sys/policies/acl/longhorn-r2-policy": noContent},
-		stdout:  "Success! Uploaded policy: longhorn-r2-policy\n",
-		sent:    []string{"PUT sys/policies/acl/longhorn-r2-policy " + body},
+	RunGolden(t, []GoldenCase{{
+		Name:      "policy write from a heredoc",
+		Args:      []string{"policy", "write", "Longhorn-r2-policy", "-"},
+		Stdin:     rules,
+		Responses: map[string]Response{"PUT sys/policies/acl/longhorn-r2-policy": NoContent},
+		Stdout:    "Success! Uploaded policy: longhorn-r2-policy\n",
+		Sent:      []string{"PUT sys/policies/acl/longhorn-r2-policy " + body},
 	}, {
-		name:    "policy write from a file",
-		args:    []string{"policy", "write", "p", file},
-		answers: map[string]answer{"PUT sys/policies/acl/p": noContent},
-		stdout:  "Success! Uploaded policy: p\n",
-		sent:    []string{"PUT sys/policies/acl/p " + body},
+		Name:      "policy write from a file",
+		Args:      []string{"policy", "write", "p", file},
+		Responses: map[string]Response{"PUT sys/policies/acl/p": NoContent},
+		Stdout:    "Success! Uploaded policy: p\n",
+		Sent:      []string{"PUT sys/policies/acl/p " + body},
 	}, {
-		name:   "policy write without its file",
-		args:   []string{"policy", "write", "p", "/does/not/exist"},
-		code:   1,
-		stderr: "Error reading policy: open /does/not/exist: no such file or directory\n",
+		Name:   "policy write without its file",
+		Args:   []string{"policy", "write", "p", "/does/not/exist"},
+		Code:   1,
+		Stderr: "Error reading policy: open /does/not/exist: no such file or directory\n",
 	}, {
-		name:    "policy write of nonsense",
-		args:    []string{"policy", "write", "p", file},
-		answers: map[string]answer{"PUT sys/policies/acl/p": {400, `{"errors":["failed to parse policy: path \"x\": invalid capability \"rad\""]}`}},
-		code:    2,
-		stderr: "Error uploading policy: Error making API request.\n\nURL: PUT {url}/v1/sys/policies/acl/p\nCode: 400. Errors:\n\n" +
+		Name:      "policy write of nonsense",
+		Args:      []string{"policy", "write", "p", file},
+		Responses: map[string]Response{"PUT sys/policies/acl/p": {400, `{"errors":["failed to parse policy: path \"x\": invalid capability \"rad\""]}`}},
+		Code:      2,
+		Stderr: "Error uploading policy: Error making API request.\n\nURL: PUT {url}/v1/sys/policies/acl/p\nCode: 400. Errors:\n\n" +
 			"* failed to parse policy: path \"x\": invalid capability \"rad\"\n",
 	}, {
-		args:    []string{"policy", "read", "p"},
-		answers: map[string]answer{"GET sys/policies/acl/p": ok(`{"data":{"name":"p","policy":"path \"a\" {}\n"}}`)},
-		stdout:  "path \"a\" {}\n",
+		Args:      []string{"policy", "read", "p"},
+		Responses: map[string]Response{"GET sys/policies/acl/p": OK(`{"data":{"name":"p","policy":"path \"a\" {}\n"}}`)},
+		Stdout:    "path \"a\" {}\n",
 	}, {
-		args:    []string{"policy", "read", "-format=json", "p"},
-		answers: map[string]answer{"GET sys/policies/acl/p": ok(`{"data":{"name":"p","policy":"x\n"}}`)},
-		stdout:  "{\n  \"policy\": \"x\\n\"\n}\n",
+		Args:      []string{"policy", "read", "-format=json", "p"},
+		Responses: map[string]Response{"GET sys/policies/acl/p": OK(`{"data":{"name":"p","policy":"x\n"}}`)},
+		Stdout:    "{\n  \"policy\": \"x\\n\"\n}\n",
 	}, {
-		args:   []string{"policy", "read", "none"},
-		code:   2,
-		stderr: "No policy named: none\n",
+		Args:   []string{"policy", "read", "none"},
+		Code:   2,
+		Stderr: "No policy named: none\n",
 	}, {
-		args:    []string{"policy", "list"},
-		answers: map[string]answer{"GET sys/policies/acl?list=true": ok(`{"data":{"keys":["default","p","root"]}}`)},
-		stdout:  "default\np\nroot\n",
+		Args:      []string{"policy", "list"},
+		Responses: map[string]Response{"GET sys/policies/acl?list=true": OK(`{"data":{"keys":["default","p","root"]}}`)},
+		Stdout:    "default\np\nroot\n",
 	}, {
-		args:    []string{"policy", "list", "-format=json"},
-		answers: map[string]answer{"GET sys/policies/acl?list=true": ok(`{"data":{"keys":["default","root"]}}`)},
-		stdout:  "[\n  \"default\",\n  \"root\"\n]\n",
+		Args:      []string{"policy", "list", "-format=json"},
+		Responses: map[string]Response{"GET sys/policies/acl?list=true": OK(`{"data":{"keys":["default","root"]}}`)},
+		Stdout:    "[\n  \"default\",\n  \"root\"\n]\n",
 	}, {
-		args:    []string{"policy", "delete", "p"},
-		answers: map[string]answer{"DELETE sys/policies/acl/p": noContent},
-		stdout:  "Success! Deleted policy: p\n",
+		Args:      []string{"policy", "delete", "p"},
+		Responses: map[string]Response{"DELETE sys/policies/acl/p": NoContent},
+		Stdout:    "Success! Deleted policy: p\n",
 	}})
 }
 
@@ -238,8 +238,8 @@ func TestPolicyFmt(t *testing.T) {
 	if err := os.WriteFile(file, []byte("path \"a\"   {\ncapabilities=[\"read\"]\n}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	term := newTerminal(t, nil)
-	if got := term.run("policy", "fmt", file); got.code != 0 || got.stdout != "Success! Formatted policy: "+file+"\n" {
+	term := NewTerminal(t, nil)
+	if got := term.Run("policy", "fmt", file); got.Code != 0 || got.Stdout != "Success! Formatted policy: "+file+"\n" {
 		t.Errorf("%+v", got)
 	}
 	content, _ := os.ReadFile(file)
@@ -249,7 +249,7 @@ func TestPolicyFmt(t *testing.T) {
 	if err := os.WriteFile(file, []byte("path {"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := term.run("policy", "fmt", file); got.code != 1 || !strings.HasPrefix(got.stderr, "Error formatting policy file ") {
+	if got := term.Run("policy", "fmt", file); got.Code != 1 || !strings.HasPrefix(got.Stderr, "Error formatting policy file ") {
 		t.Errorf("nonsense: %+v", got)
 	}
 }

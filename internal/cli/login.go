@@ -11,11 +11,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func loginCommand() *command {
-	return &command{
-		name: "login", synopsis: "Log in and save the token",
-		usage: "[options] [AUTH K=V...]", max: -1, output: fielded,
-		help: `
+func LoginCommand() *Command {
+	return &Command{
+		Name: "login", Synopsis: "Log in and save the token",
+		Usage: "[options] [AUTH K=V...]", Max: -1, Output: Fielded,
+		Help: `
 Logs in, and saves the token in the context or ~/.vault-token. By default, you log in with an existing token.
 Pass the token as the argument, pass "-" to read it from stdin, or enter it at the prompt.
 
@@ -33,14 +33,14 @@ uses the job's ID token unless you pass jwt=. "{program} auth help TYPE" lists a
     $ {cmd} -method=oidc role=dev
     $ {cmd} -method=jwt role=deploy
     $ {cmd} -method=kubernetes role=app jwt=@/var/run/secrets/kubernetes.io/serviceaccount/token`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var l login
 			f.StringVar(&l.method, "method", "token", "Type of auth method, such as \"userpass\" or \"kubernetes\".")
 			f.StringVar(&l.path, "path", "", "Path where the auth method is enabled. The default is the name of the method's type, such as userpass.")
 			f.BoolVar(&l.noStore, "no-store", false, "Print the token without saving it.")
 			f.BoolVar(&l.noPrint, "no-print", false, "Save the token without printing it.")
 			f.BoolVar(&l.tokenOnly, "token-only", false, "Print only the token, and do not save it.")
-			return func(ctx context.Context, c *call) error { return l.run(ctx, c) }
+			return func(ctx context.Context, c *Call) error { return l.run(ctx, c) }
 		},
 	}
 }
@@ -51,24 +51,24 @@ type login struct {
 	hideToken                   bool // keeps a saved token out of a CI job's log
 }
 
-func (l *login) run(ctx context.Context, c *call) error {
-	l.path = cleanPath(strings.TrimPrefix(cleanPath(l.path), "auth/"))
+func (l *login) run(ctx context.Context, c *Call) error {
+	l.path = CleanPath(strings.TrimPrefix(CleanPath(l.path), "auth/"))
 	if l.path == "" {
 		l.path = l.method
 	}
 	if l.tokenOnly {
 		l.noStore = true
-		c.options.field = "token"
+		c.Options.Field = "token"
 	}
 	if l.noStore && l.noPrint {
-		return usagef("The token would be neither saved nor printed: leave out -no-print, or use neither -no-store nor -token-only")
+		return Usagef("The token would be neither saved nor printed: leave out -no-print, or use neither -no-store nor -token-only")
 	}
 	if !l.noStore {
-		if err := c.checkContextLogin(); err != nil {
+		if err := c.CheckContextLogin(); err != nil {
 			return err
 		}
 	}
-	client, err := c.bareClient()
+	client, err := c.BareClient()
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if secret, err = completeMFA(ctx, c, client, secret); err != nil {
+	if secret, err = Complete(ctx, c, client, secret); err != nil {
 		return err
 	}
 	if secret, err = l.unwrap(ctx, client, secret); err != nil {
@@ -85,7 +85,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 	return l.finish(c, secret)
 }
 
-func (l *login) authenticate(ctx context.Context, c *call, client *api.Client) (*api.Secret, error) {
+func (l *login) authenticate(ctx context.Context, c *Call, client *api.Client) (*api.Secret, error) {
 	var secret *api.Secret
 	var err error
 	switch l.method {
@@ -97,16 +97,16 @@ func (l *login) authenticate(ctx context.Context, c *call, client *api.Client) (
 		secret, err = l.withMethod(ctx, c, client)
 	}
 	if err != nil {
-		return nil, apiError("Error authenticating", suggestMethod(err, l.method))
+		return nil, APIError("Error authenticating", SuggestMethod(err, l.method))
 	}
 	if secret == nil {
-		return nil, answerf("The server sent no token: check that -method and -path refer to the same auth method")
+		return nil, Responsef("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	return secret, nil
 }
 
 // withToken looks the token up with itself, which proves that it is valid.
-func (l *login) withToken(ctx context.Context, c *call, client *api.Client) (*api.Secret, error) {
+func (l *login) withToken(ctx context.Context, c *Call, client *api.Client) (*api.Secret, error) {
 	token, err := l.givenToken(ctx, c)
 	if err != nil {
 		return nil, err
@@ -114,35 +114,35 @@ func (l *login) withToken(ctx context.Context, c *call, client *api.Client) (*ap
 	client.SetToken(token)
 	secret, err := client.Auth().Token().LookupSelfWithContext(ctx)
 	switch {
-	case isInterceptedRequest(err):
+	case IsInterceptedRequest(err):
 		return nil, err
 	case err != nil:
 		return nil, fmt.Errorf("error looking up token: %w", err)
 	case secret == nil:
 		return nil, nil
 	}
-	return tokenAsAuth(secret, token)
+	return TokenAsAuth(secret, token)
 }
 
-func (l *login) givenToken(ctx context.Context, c *call) (string, error) {
-	c.args = slices.DeleteFunc(c.args, func(arg string) bool { _, ok := lateFormat(arg); return ok })
+func (l *login) givenToken(ctx context.Context, c *Call) (string, error) {
+	c.Args = slices.DeleteFunc(c.Args, func(arg string) bool { _, ok := LateFormat(arg); return ok })
 	switch {
-	case len(c.args) > 1:
-		return "", usagef("Too many arguments for a token login: pass one token, or name an auth method with -method")
-	case len(c.args) == 1 && strings.HasPrefix(c.args[0], "token="):
-		data, err := c.data(0)
+	case len(c.Args) > 1:
+		return "", Usagef("Too many arguments for a token login: pass one token, or name an auth method with -method")
+	case len(c.Args) == 1 && strings.HasPrefix(c.Args[0], "token="):
+		data, err := c.Data(0)
 		if err != nil {
 			return "", err
 		}
 		token, _ := data["token"].(string)
 		return strings.TrimSpace(token), nil
 	}
-	return c.secretArg(ctx, 0, "Token")
+	return c.SecretArg(ctx, 0, "Token")
 }
 
 // withMethod writes the arguments to the login path of the method.
-func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*api.Secret, error) {
-	data, err := c.data(0)
+func (l *login) withMethod(ctx context.Context, c *Call, client *api.Client) (*api.Secret, error) {
+	data, err := c.Data(0)
 	if err != nil {
 		return nil, err
 	}
@@ -154,13 +154,13 @@ func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*a
 		}
 	case "github":
 		if mount, _ := data["mount"].(string); mount != "" {
-			path = "auth/" + cleanPath(strings.TrimSpace(mount)) + "/login"
+			path = "auth/" + CleanPath(strings.TrimSpace(mount)) + "/login"
 		}
 		delete(data, "mount")
 		given, _ := data["token"].(string)
-		token := cmp.Or(given, c.env("VAULT_AUTH_GITHUB_TOKEN"))
+		token := cmp.Or(given, c.Env("VAULT_AUTH_GITHUB_TOKEN"))
 		if token == "" {
-			if token, err = c.secretInput(ctx, "GitHub personal access token"); err != nil {
+			if token, err = c.SecretInput(ctx, "GitHub personal access token"); err != nil {
 				return nil, err
 			}
 		}
@@ -168,17 +168,17 @@ func (l *login) withMethod(ctx context.Context, c *call, client *api.Client) (*a
 	case "userpass", "ldap", "okta", "radius":
 		username, _ := data["username"].(string)
 		if username == "" && l.method == "ldap" {
-			username = c.env("USER") // a directory usually knows people by their login name
+			username = c.Env("USER") // a directory usually knows people by their login name
 		}
 		if username == "" {
-			return nil, usagef("The user name is missing: add username=NAME")
+			return nil, Usagef("The user name is missing: add username=NAME")
 		}
 		delete(data, "username")
-		if password := c.env("VAULT_LDAP_PASSWORD"); l.method == "ldap" && password != "" && data["password"] == nil {
+		if password := c.Env("VAULT_LDAP_PASSWORD"); l.method == "ldap" && password != "" && data["password"] == nil {
 			data["password"] = password
 		}
 		if _, given := data["password"]; !given {
-			if data["password"], err = c.secretInput(ctx, "Password"); err != nil {
+			if data["password"], err = c.SecretInput(ctx, "Password"); err != nil {
 				return nil, err
 			}
 		}
@@ -196,33 +196,33 @@ func (l *login) unwrap(ctx context.Context, client *api.Client, secret *api.Secr
 	client.SetToken("")
 	secret, err := client.Logical().UnwrapWithContext(ctx, secret.WrapInfo.Token)
 	if err != nil {
-		return nil, apiError("Error unwrapping the token", err)
+		return nil, APIError("Error unwrapping the token", err)
 	}
 	if secret == nil {
-		return nil, answerf("The server sent no token: check that -method and -path refer to the same auth method")
+		return nil, Responsef("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	return secret, nil
 }
 
-func (l *login) finish(c *call, secret *api.Secret) error {
+func (l *login) finish(c *Call, secret *api.Secret) error {
 	if secret.Auth == nil && secret.WrapInfo == nil {
-		return answerf("The response from auth/%s/login has no token: check -method and -path", l.path)
+		return Responsef("The response from auth/%s/login has no token: check -method and -path", l.path)
 	}
 	if l.tokenOnly && secret.WrapInfo != nil {
-		c.options.field = "wrapping_token"
+		c.Options.Field = "wrapping_token"
 	}
 	stored := false
 	if !l.noStore && secret.Auth != nil && secret.Auth.ClientToken != "" {
-		keeper, err := c.tokenKeeper()
+		keeper, err := c.TokenKeeper()
 		if err != nil {
 			return err
 		}
-		if err := keeper.write(secret.Auth.ClientToken); err != nil {
-			return usagef("The login succeeded, but the token cannot be saved: %w\n\nFix the error and log in again, or add -no-store to print a token instead.", err)
+		if err := keeper.Write(secret.Auth.ClientToken); err != nil {
+			return Usagef("The login succeeded, but the token cannot be saved: %w\n\nFix the error and log in again, or add -no-store to print a token instead.", err)
 		}
 		stored = true
-		if c.exportedToken() != "" {
-			c.complain(ansiYellow, "WARNING! Commands will keep using VAULT_TOKEN, not the token from this login. To use the new token, run \"unset VAULT_TOKEN\".\n")
+		if c.ExportedToken() != "" {
+			c.Warn("WARNING! Commands will keep using VAULT_TOKEN, not the token from this login. To use the new token, run \"unset VAULT_TOKEN\".\n")
 		}
 	}
 	if l.noPrint {
@@ -231,10 +231,10 @@ func (l *login) finish(c *call, secret *api.Secret) error {
 	if stored && l.hideToken {
 		secret.Auth.ClientToken = hiddenToken
 	}
-	if c.isTable() && c.options.field == "" && secret.Auth != nil && secret.Auth.MFARequirement == nil {
-		c.println(loginText(stored))
+	if c.IsTable() && c.Options.Field == "" && secret.Auth != nil && secret.Auth.MFARequirement == nil {
+		c.Println(loginText(stored))
 	}
-	return c.printSecret(secret)
+	return c.PrintSecret(secret)
 }
 
 func loginText(stored bool) string {

@@ -30,7 +30,7 @@ const (
 
 // fetchJobIDToken requests an ID token from the service that the runner names.
 func fetchJobIDToken(ctx context.Context, sys IO, audience string) (string, error) {
-	address, bearer := sys.env(envIDTokenURL), sys.env(envIDTokenBearer)
+	address, bearer := sys.Env(envIDTokenURL), sys.Env(envIDTokenBearer)
 	if address == "" || bearer == "" {
 		return "", missingIDTokenPermission(sys)
 	}
@@ -59,7 +59,7 @@ func fetchJobIDToken(ctx context.Context, sys IO, audience string) (string, erro
 
 func missingIDTokenPermission(sys IO) error {
 	setting := `"id-token: write" to the job's "permissions"`
-	if sys.env("FORGEJO_ACTIONS") == "true" {
+	if sys.Env("FORGEJO_ACTIONS") == "true" {
 		setting = `"enable-openid-connect: true" to the job`
 	}
 	return fmt.Errorf("the runner offers none. Add %s, or pass jwt=. Pull requests from forks normally get no ID token", setting)

@@ -16,22 +16,22 @@ const hiddenToken = "(hidden)"
 
 // inActionsJob reports whether the command runs on GitHub Actions or Forgejo, whose runner sets GitHub's variables too.
 func inActionsJob(sys IO) bool {
-	return sys.env("GITHUB_ACTIONS") == "true" || sys.env(envIDTokenURL) != ""
+	return sys.Env("GITHUB_ACTIONS") == "true" || sys.Env(envIDTokenURL) != ""
 }
 
 // withJobToken is the JWT login of a CI job. Unless data has a JWT, it uses the job's ID token.
-func (l *login) withJobToken(ctx context.Context, c *call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
+func (l *login) withJobToken(ctx context.Context, c *Call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
 	jwt, given := data["jwt"]
 	switch {
 	case jwt == "": // An unset shell variable must not select another identity.
-		return nil, answerf("jwt= is empty: pass a token, or leave out jwt= to use the job's ID token")
-	case given, c.options.policy:
+		return nil, Responsef("jwt= is empty: pass a token, or leave out jwt= to use the job's ID token")
+	case given, c.Options.Policy:
 		return client.Logical().WriteWithContext(ctx, path, data)
-	case c.options.curl:
-		return nil, usagef("-output-curl-string would print the job's ID token: add jwt=PLACEHOLDER to see the request")
+	case c.Options.Curl:
+		return nil, Usagef("-output-curl-string would print the job's ID token: add jwt=PLACEHOLDER to see the request")
 	}
 
-	audience, err := jobAudience(data, cmp.Or(c.options.address, client.Address()))
+	audience, err := jobAudience(data, cmp.Or(c.Options.Address, client.Address()))
 	if err != nil {
 		return nil, err
 	}
@@ -39,10 +39,10 @@ func (l *login) withJobToken(ctx context.Context, c *call, client *api.Client, p
 	idToken, err := fetchJobIDToken(ctx, c.IO, audience)
 	if err != nil {
 		// Not wrapped, because the hints for network errors name VAULT_ADDR and VAULT_CACERT, which do not apply.
-		return nil, answerf("Error fetching the job's ID token: %v", err)
+		return nil, Responsef("Error fetching the job's ID token: %v", err)
 	}
 
-	l.hideToken = c.options.field == ""
+	l.hideToken = c.Options.Field == ""
 	delete(data, "audience")
 	data["jwt"] = idToken
 	secret, err := client.Logical().WriteWithContext(ctx, path, data)
@@ -56,14 +56,14 @@ func jobAudience(data map[string]any, address string) (string, error) {
 		text, _ := value.(string)
 		audience := strings.TrimSpace(text)
 		if audience == "" {
-			return "", usagef("audience= needs one non-empty string: pass one of the role's bound_audiences, or leave it out")
+			return "", Usagef("audience= needs one non-empty string: pass one of the role's bound_audiences, or leave it out")
 		}
 		return audience, nil
 	}
 
 	server, err := url.Parse(address)
 	if err != nil || server.Scheme == "" {
-		return "", usagef("The server's address is not a URL: fix the value of -address or VAULT_ADDR")
+		return "", Usagef("The server's address is not a URL: fix the value of -address or VAULT_ADDR")
 	}
 	server.User = nil // the issuer must not see a proxy's password
 	return strings.TrimRight(server.String(), "/"), nil

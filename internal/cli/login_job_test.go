@@ -26,26 +26,26 @@ const (
 )
 
 type actionsJob struct {
-	*terminal
-	vault, runner *fakeServer
+	*Terminal
+	vault, runner *FakeServer
 }
 
 func newActionsJob(t *testing.T) actionsJob {
-	vault := serve(t, map[string]answer{"PUT auth/jwt/login": ok(methodLogin)})
-	runner := serve(t, map[string]answer{"GET /idtoken": ok(jobResponse)})
-	term := newTerminal(t, vault)
-	term.env["GITHUB_ACTIONS"] = "true"
-	term.env[envIDTokenURL] = runner.url + "/idtoken?api-version=2.0"
-	term.env[envIDTokenBearer] = jobBearer
+	vault := Serve(t, map[string]Response{"PUT auth/jwt/login": OK(MethodLogin)})
+	runner := Serve(t, map[string]Response{"GET /idtoken": OK(jobResponse)})
+	term := NewTerminal(t, vault)
+	term.Env["GITHUB_ACTIONS"] = "true"
+	term.Env[envIDTokenURL] = runner.URL + "/idtoken?api-version=2.0"
+	term.Env[envIDTokenBearer] = jobBearer
 	return actionsJob{term, vault, runner}
 }
 
 // login checks the exit code, and that the output contains want but neither of the runner's tokens.
 func (j actionsJob) login(t *testing.T, args string, code int, want string) (output string) {
 	t.Helper()
-	got := j.run(strings.Fields("login -method=jwt " + args)...)
-	output = got.stdout + got.stderr
-	if got.code != code || !strings.Contains(output, want) {
+	got := j.Run(strings.Fields("login -method=jwt " + args)...)
+	output = got.Stdout + got.Stderr
+	if got.Code != code || !strings.Contains(output, want) {
 		t.Errorf("got %+v, want code %d and %q", got, code, want)
 	}
 	if strings.Contains(output, jobBearer) || strings.Contains(output, jobIDToken) {
@@ -56,23 +56,23 @@ func (j actionsJob) login(t *testing.T, args string, code int, want string) (out
 
 func TestJobLoginRequests(t *testing.T) {
 	job := newActionsJob(t)
-	job.env["VAULT_ADDR"] = strings.Replace(job.vault.url, "//", "//proxy:password@", 1) + "/"
+	job.Env["VAULT_ADDR"] = strings.Replace(job.vault.URL, "//", "//proxy:password@", 1) + "/"
 
-	for arg, audience := range map[string]string{"": job.vault.url, "audience=a&b=c#d": "a&b=c#d"} {
+	for arg, audience := range map[string]string{"": job.vault.URL, "audience=a&b=c#d": "a&b=c#d"} {
 		job.login(t, "-header=X-Proxy=key -namespace=team -mfa=a:b role=r "+arg, 0, "Success!")
 
-		fetch := job.runner.last()
-		if want := "GET /idtoken?api-version=2.0&audience=" + url.QueryEscape(audience); fetch.line != want {
-			t.Errorf("requested %s, want %s", fetch.line, want)
+		fetch := job.runner.Last()
+		if want := "GET /idtoken?api-version=2.0&audience=" + url.QueryEscape(audience); fetch.Line != want {
+			t.Errorf("requested %s, want %s", fetch.Line, want)
 		}
-		names := strings.Join(slices.Sorted(maps.Keys(fetch.header)), " ")
-		hasBearer := fetch.header.Get("Authorization") == "Bearer "+jobBearer
+		names := strings.Join(slices.Sorted(maps.Keys(fetch.Header)), " ")
+		hasBearer := fetch.Header.Get("Authorization") == "Bearer "+jobBearer
 		if !hasBearer || names != "Accept Accept-Encoding Authorization Connection User-Agent" {
-			t.Errorf("the token service got the headers %v", fetch.header)
+			t.Errorf("the token service got the headers %v", fetch.Header)
 		}
 
-		sent := job.vault.last()
-		if sent.body != `{"jwt":"`+jobIDToken+`","role":"r"}` || strings.Contains(fmt.Sprint(sent.header), jobBearer) {
+		sent := job.vault.Last()
+		if sent.Body != `{"jwt":"`+jobIDToken+`","role":"r"}` || strings.Contains(fmt.Sprint(sent.Header), jobBearer) {
 			t.Errorf("the server got %+v", sent)
 		}
 	}
@@ -90,7 +90,7 @@ func TestJobLoginPrintsTokenOnlyOnRequest(t *testing.T) {
 	} {
 		job := newActionsJob(t)
 		output := job.login(t, args, 0, "")
-		saved, _ := os.ReadFile(job.tokenPath())
+		saved, _ := os.ReadFile(job.TokenPath())
 		if strings.Contains(output, "hvs.new") != want.printed || (string(saved) == "hvs.new") != want.saved {
 			t.Errorf("%s: printed %q and saved %q, want %+v", args, output, saved, want)
 		}
@@ -118,9 +118,9 @@ func TestJobLoginWithoutFetch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			job := newActionsJob(t)
-			maps.Copy(job.env, tc.env)
+			maps.Copy(job.Env, tc.env)
 			job.login(t, tc.args, tc.code, tc.want)
-			if sent := strings.Join(append(job.runner.lines(), job.vault.lines()...), "\n"); sent != tc.sent {
+			if sent := strings.Join(append(job.runner.Lines(), job.vault.Lines()...), "\n"); sent != tc.sent {
 				t.Errorf("sent %q, want %q", sent, tc.sent)
 			}
 		})
@@ -141,13 +141,13 @@ func TestJobLoginBadTokenService(t *testing.T) {
 			service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				conn, _, _ := http.NewResponseController(w).Hijack()
 				defer conn.Close()
-				_, _ = io.WriteString(conn, strings.ReplaceAll(response, "{runner}", job.runner.url))
+				_, _ = io.WriteString(conn, strings.ReplaceAll(response, "{runner}", job.runner.URL))
 			}))
 			defer service.Close()
-			job.env[envIDTokenURL] = service.URL
+			job.Env[envIDTokenURL] = service.URL
 
 			job.login(t, "", 2, want)
-			if sent := append(job.runner.lines(), job.vault.lines()...); len(sent) > 0 {
+			if sent := append(job.runner.Lines(), job.vault.Lines()...); len(sent) > 0 {
 				t.Errorf("sent %q", sent)
 			}
 		})
@@ -158,8 +158,8 @@ func TestJobLoginIgnoresVaultTLSSettings(t *testing.T) {
 	job := newActionsJob(t)
 	service := httptest.NewTLSServer(job.runner)
 	defer service.Close()
-	job.env[envIDTokenURL] = service.URL + "/idtoken"
-	job.env["VAULT_CACERT_BYTES"] = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: service.Certificate().Raw}))
+	job.Env[envIDTokenURL] = service.URL + "/idtoken"
+	job.Env["VAULT_CACERT_BYTES"] = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: service.Certificate().Raw}))
 
 	if output := job.login(t, "-tls-skip-verify", 2, "SSL_CERT_FILE"); strings.Contains(output, "VAULT_CACERT") {
 		t.Errorf("the advice does not apply: %s", output)
@@ -172,7 +172,7 @@ func TestJobLoginRefused(t *testing.T) {
 		`audience is "other"`:    `{"errors":["invalid audience"]}`,
 	} {
 		job := newActionsJob(t)
-		job.env["VAULT_ADDR"] = serve(t, map[string]answer{"PUT auth/jwt/login": {400, body}}).url
+		job.Env["VAULT_ADDR"] = Serve(t, map[string]Response{"PUT auth/jwt/login": {400, body}}).URL
 		job.login(t, "audience=other", 2, want)
 	}
 }

@@ -10,7 +10,7 @@ const (
 	lookupSelf = `{"request_id":"r1","data":{"accessor":"acc-1","creation_time":1767322800,"creation_ttl":2764800,"display_name":"root",` +
 		`"entity_id":"","expire_time":null,"explicit_max_ttl":0,"id":"hvs.t","meta":null,"num_uses":0,"orphan":true,"path":"auth/token/root",` +
 		`"policies":["admin","default"],"identity_policies":["team"],"renewable":true,"ttl":2764799,"type":"service"}}`
-	methodLogin = `{"auth":{"client_token":"hvs.new","accessor":"acc-2","policies":["app","default"],"token_policies":["app","default"],` +
+	MethodLogin = `{"auth":{"client_token":"hvs.new","accessor":"acc-2","policies":["app","default"],"token_policies":["app","default"],` +
 		`"metadata":{"role":"app","username":"ada"},"lease_duration":86400,"renewable":true}}`
 
 	stored     = "Success! You are now authenticated.\nThe token below is saved. Later commands use it until it expires.\n\n"
@@ -47,7 +47,7 @@ func TestLogin(t *testing.T) {
 		stdin    string
 		env      string // NAME=value
 		password *string
-		answers  map[string]answer
+		answers  map[string]Response
 		code     int
 		stdout   string
 		stderr   string
@@ -63,33 +63,33 @@ func TestLogin(t *testing.T) {
 			stdout: "Success! You are now authenticated.\nThe token below was not saved. To use it, export it as VAULT_TOKEN.\n\n" + tokenTable},
 		{name: "no-print", args: []string{"-no-print", "hvs.t"}, sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "token-only", args: []string{"-token-only", "-method=kubernetes", "role=app", "jwt=j"}, stdout: "hvs.new",
-			answers: map[string]answer{"PUT auth/kubernetes/login": ok(methodLogin)}, sent: `PUT auth/kubernetes/login {"jwt":"j","role":"app"}`},
+			answers: map[string]Response{"PUT auth/kubernetes/login": OK(MethodLogin)}, sent: `PUT auth/kubernetes/login {"jwt":"j","role":"app"}`},
 		{name: "format after the token", args: []string{"-field=token_accessor", "hvs.t", "-format=json"}, stdout: "acc-1",
 			stderr: "WARNING! Flags go before the first argument. These flags are read as arguments: -format\n", sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "field", args: []string{"-field=token_accessor", "hvs.t"}, stdout: "acc-1", sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "method and path", args: []string{"-method=kubernetes", "-path=auth/prod/", "role=app", "jwt=j"}, stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/prod/login": ok(methodLogin)}, sent: `PUT auth/prod/login {"jwt":"j","role":"app"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/prod/login": OK(MethodLogin)}, sent: `PUT auth/prod/login {"jwt":"j","role":"app"}`, kept: "hvs.new"},
 		{name: "userpass asks for the password", args: []string{"-method=userpass", "username=ada"}, password: &password, stdout: stored + methodTable,
 			stderr:  "Password (will be hidden): \n",
-			answers: map[string]answer{"PUT auth/userpass/login/ada": ok(methodLogin)}, sent: `PUT auth/userpass/login/ada {"password":"pa ss"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/userpass/login/ada": OK(MethodLogin)}, sent: `PUT auth/userpass/login/ada {"password":"pa ss"}`, kept: "hvs.new"},
 		{name: "userpass with a password", args: []string{"-method=userpass", "username=ada", "password=p"}, stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/userpass/login/ada": ok(methodLogin)}, sent: `PUT auth/userpass/login/ada {"password":"p"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/userpass/login/ada": OK(MethodLogin)}, sent: `PUT auth/userpass/login/ada {"password":"p"}`, kept: "hvs.new"},
 		{name: "ldap takes the login name", args: []string{"-method=ldap", "password=p"}, stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/ldap/login/grace": ok(methodLogin)}, sent: `PUT auth/ldap/login/grace {"password":"p"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/ldap/login/grace": OK(MethodLogin)}, sent: `PUT auth/ldap/login/grace {"password":"p"}`, kept: "hvs.new"},
 		{name: "ldap takes the password of the environment", args: []string{"-method=ldap", "username=ada"}, env: "VAULT_LDAP_PASSWORD=e", stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/ldap/login/ada": ok(methodLogin)}, sent: `PUT auth/ldap/login/ada {"password":"e"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/ldap/login/ada": OK(MethodLogin)}, sent: `PUT auth/ldap/login/ada {"password":"e"}`, kept: "hvs.new"},
 		{name: "github takes the token of the environment", args: []string{"-method=github"}, env: "VAULT_AUTH_GITHUB_TOKEN=e", stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/github/login": ok(methodLogin)}, sent: `PUT auth/github/login {"token":"e"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/github/login": OK(MethodLogin)}, sent: `PUT auth/github/login {"token":"e"}`, kept: "hvs.new"},
 		{name: "github prefers its arguments", args: []string{"-method=github", "-path=a", "mount=b", "token=t"}, env: "VAULT_AUTH_GITHUB_TOKEN=e", stdout: stored + methodTable,
-			answers: map[string]answer{"PUT auth/b/login": ok(methodLogin)}, sent: `PUT auth/b/login {"token":"t"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/b/login": OK(MethodLogin)}, sent: `PUT auth/b/login {"token":"t"}`, kept: "hvs.new"},
 		{name: "github prompts", args: []string{"-method=github"}, password: &password, stdout: stored + methodTable, stderr: "GitHub personal access token (will be hidden): \n",
-			answers: map[string]answer{"PUT auth/github/login": ok(methodLogin)}, sent: `PUT auth/github/login {"token":"pa ss"}`, kept: "hvs.new"},
+			answers: map[string]Response{"PUT auth/github/login": OK(MethodLogin)}, sent: `PUT auth/github/login {"token":"pa ss"}`, kept: "hvs.new"},
 		{name: "userpass without a name", args: []string{"-method=userpass", "password=p"}, code: 1, stderr: "The user name is missing: add username=NAME\n"},
-		{name: "wrong token", args: []string{"wrong"}, answers: map[string]answer{"GET auth/token/lookup-self": {403, `{"errors":["permission denied"]}`}},
+		{name: "wrong token", args: []string{"wrong"}, answers: map[string]Response{"GET auth/token/lookup-self": {403, `{"errors":["permission denied"]}`}},
 			code: 2, sent: "GET auth/token/lookup-self",
 			stderr: "Error authenticating: error looking up token: Error making API request.\n\nURL: GET {url}/v1/auth/token/lookup-self\nCode: 403. Errors:\n\n* permission denied\n"},
 		{name: "wrong role", args: []string{"-method=kubernetes", "role=x", "jwt=j"}, code: 2, sent: `PUT auth/kubernetes/login {"jwt":"j","role":"x"}`,
-			answers: map[string]answer{"PUT auth/kubernetes/login": {403, `{"errors":["namespace not authorized"]}`}},
+			answers: map[string]Response{"PUT auth/kubernetes/login": {403, `{"errors":["namespace not authorized"]}`}},
 			stderr:  "Error authenticating: Error making API request.\n\nURL: PUT {url}/v1/auth/kubernetes/login\nCode: 403. Errors:\n\n* namespace not authorized\n"},
 		{name: "nothing left of the token", args: []string{"-no-print", "-no-store", "hvs.t"}, code: 1,
 			stderr: "The token would be neither saved nor printed: leave out -no-print, or use neither -no-store nor -token-only\n"},
@@ -98,28 +98,28 @@ func TestLogin(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			answers := tc.answers
 			if answers == nil {
-				answers = map[string]answer{"GET auth/token/lookup-self": ok(lookupSelf)}
+				answers = map[string]Response{"GET auth/token/lookup-self": OK(lookupSelf)}
 			}
-			server := serve(t, answers)
-			term := newTerminal(t, server)
-			delete(term.env, "VAULT_TOKEN")
-			term.env["USER"] = "grace"
+			server := Serve(t, answers)
+			term := NewTerminal(t, server)
+			delete(term.Env, "VAULT_TOKEN")
+			term.Env["USER"] = "grace"
 			if name, value, given := strings.Cut(tc.env, "="); given {
-				term.env[name] = value
+				term.Env[name] = value
 			}
-			term.stdin, term.password = tc.stdin, tc.password
-			got := term.run(append([]string{"login"}, tc.args...)...)
-			if want := strings.ReplaceAll(tc.stderr, "{url}", server.url); got.code != tc.code || got.stderr != want {
-				t.Errorf("code %d, stderr\n%s\nwant code %d\n%s", got.code, got.stderr, tc.code, want)
+			term.Stdin, term.Password = tc.stdin, tc.password
+			got := term.Run(append([]string{"login"}, tc.args...)...)
+			if want := strings.ReplaceAll(tc.stderr, "{url}", server.URL); got.Code != tc.code || got.Stderr != want {
+				t.Errorf("code %d, stderr\n%s\nwant code %d\n%s", got.Code, got.Stderr, tc.code, want)
 			}
-			if got.stdout != tc.stdout {
-				t.Errorf("stdout\n%s\nwant\n%s", got.stdout, tc.stdout)
+			if got.Stdout != tc.stdout {
+				t.Errorf("stdout\n%s\nwant\n%s", got.Stdout, tc.stdout)
 			}
-			lines := server.lines()
+			lines := server.Lines()
 			if sent := strings.Join(lines[:min(1, len(lines))], ""); sent != tc.sent {
 				t.Errorf("sent %s, want %s", sent, tc.sent)
 			}
-			kept, _ := os.ReadFile(term.tokenPath())
+			kept, _ := os.ReadFile(term.TokenPath())
 			if string(kept) != tc.kept {
 				t.Errorf("the token file holds %q, want %q", kept, tc.kept)
 			}
@@ -128,55 +128,55 @@ func TestLogin(t *testing.T) {
 }
 
 func TestLoginJSON(t *testing.T) {
-	server := serve(t, map[string]answer{"GET auth/token/lookup-self": ok(lookupSelf)})
-	got := newTerminal(t, server).run("login", "-format=json", "hvs.t")
-	if !strings.HasPrefix(got.stdout, "{\n  \"request_id\": \"r1\",") || !strings.Contains(got.stdout, "\"client_token\": \"hvs.t\"") {
+	server := Serve(t, map[string]Response{"GET auth/token/lookup-self": OK(lookupSelf)})
+	got := NewTerminal(t, server).Run("login", "-format=json", "hvs.t")
+	if !strings.HasPrefix(got.Stdout, "{\n  \"request_id\": \"r1\",") || !strings.Contains(got.Stdout, "\"client_token\": \"hvs.t\"") {
 		t.Errorf("%+v", got)
 	}
-	if !strings.HasPrefix(got.stderr, "WARNING! Commands will keep using VAULT_TOKEN, not the token from this login.") {
-		t.Errorf("no warning that VAULT_TOKEN wins: %q", got.stderr)
+	if !strings.HasPrefix(got.Stderr, "WARNING! Commands will keep using VAULT_TOKEN, not the token from this login.") {
+		t.Errorf("no warning that VAULT_TOKEN wins: %q", got.Stderr)
 	}
 }
 
 func TestLoginUnwrapsBeforeItKeeps(t *testing.T) {
 	wrapped := `{"wrap_info":{"token":"hvs.wrap","ttl":60,"creation_time":"2026-01-02T03:04:05Z","creation_path":"p"}}`
-	server := serve(t, map[string]answer{"PUT auth/jwt/login": ok(wrapped), "PUT sys/wrapping/unwrap": ok(methodLogin)})
-	term := newTerminal(t, server)
-	delete(term.env, "VAULT_TOKEN")
-	got := term.run("login", "-method=jwt", "-wrap-ttl=60", "role=r")
-	if kept, _ := os.ReadFile(term.tokenPath()); got.code != 0 || string(kept) != "hvs.new" {
+	server := Serve(t, map[string]Response{"PUT auth/jwt/login": OK(wrapped), "PUT sys/wrapping/unwrap": OK(MethodLogin)})
+	term := NewTerminal(t, server)
+	delete(term.Env, "VAULT_TOKEN")
+	got := term.Run("login", "-method=jwt", "-wrap-ttl=60", "role=r")
+	if kept, _ := os.ReadFile(term.TokenPath()); got.Code != 0 || string(kept) != "hvs.new" {
 		t.Errorf("%+v, kept %q", got, kept)
 	}
-	got = term.run("login", "-method=jwt", "-wrap-ttl=60", "-token-only", "role=r")
-	if got.stdout != "hvs.wrap" {
-		t.Errorf("-token-only printed %q, want the wrapping token", got.stdout)
+	got = term.Run("login", "-method=jwt", "-wrap-ttl=60", "-token-only", "role=r")
+	if got.Stdout != "hvs.wrap" {
+		t.Errorf("-token-only printed %q, want the wrapping token", got.Stdout)
 	}
 }
 
 func TestTokenPrecedence(t *testing.T) {
-	server := serve(t, map[string]answer{"GET x": ok(`{"data":{"a":"b"}}`)})
-	term := newTerminal(t, server)
-	if err := tokenFileIn(term.env["HOME"]).write("kept"); err != nil {
+	server := Serve(t, map[string]Response{"GET x": OK(`{"data":{"a":"b"}}`)})
+	term := NewTerminal(t, server)
+	if err := TokenFileIn(term.Env["HOME"]).Write("kept"); err != nil {
 		t.Fatal(err)
 	}
-	if got := term.run("print", "token"); got.stdout != "root-token\n" {
-		t.Errorf("VAULT_TOKEN does not win: %q", got.stdout)
+	if got := term.Run("print", "token"); got.Stdout != "root-token\n" {
+		t.Errorf("VAULT_TOKEN does not win: %q", got.Stdout)
 	}
-	delete(term.env, "VAULT_TOKEN")
-	if got := term.run("print", "token"); got.stdout != "kept\n" {
-		t.Errorf("the kept token is not used: %q", got.stdout)
+	delete(term.Env, "VAULT_TOKEN")
+	if got := term.Run("print", "token"); got.Stdout != "kept\n" {
+		t.Errorf("the kept token is not used: %q", got.Stdout)
 	}
-	term.run("read", "x")
-	if token := server.last().header.Get("X-Vault-Token"); token != "kept" {
+	term.Run("read", "x")
+	if token := server.Last().Header.Get("X-Vault-Token"); token != "kept" {
 		t.Errorf("sent token %q", token)
 	}
 }
 
 // A token that a terminal is asked for goes nowhere but to the server and the token file.
 func TestLoginShowsNoTokenInErrors(t *testing.T) {
-	server := serve(t, map[string]answer{"GET auth/token/lookup-self": {403, `{"errors":["permission denied"]}`}})
-	got := newTerminal(t, server).run("login", "hvs.verysecret")
-	if strings.Contains(got.stderr+got.stdout, "verysecret") {
+	server := Serve(t, map[string]Response{"GET auth/token/lookup-self": {403, `{"errors":["permission denied"]}`}})
+	got := NewTerminal(t, server).Run("login", "hvs.verysecret")
+	if strings.Contains(got.Stderr+got.Stdout, "verysecret") {
 		t.Errorf("the token is in %+v", got)
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func logoutCommand() *command {
-	return &command{
-		name: "logout", synopsis: "Revoke your token, and remove the saved copy",
-		usage: "[options]", output: plain,
-		help: `
+func LogoutCommand() *Command {
+	return &Command{
+		Name: "logout", Synopsis: "Revoke your token, and remove the saved copy",
+		Usage: "[options]", Output: Plain,
+		Help: `
 Revokes the token in use, with its child tokens and leases, and then removes the saved copy. If VAULT_TOKEN is set,
 that is the token in use. The command asks before it revokes a root token.
 
@@ -24,11 +24,11 @@ that is the token in use. The command asks before it revokes a root token.
 
 If the server is unreachable or refuses, the token stays saved. A batch token cannot be revoked, so it is only
 removed. In these cases, the exit code is 2.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			force := f.Bool("force", false, "Revoke a root token without asking.")
 			forget := f.Bool("forget", false, "Only remove the saved token, without asking or contacting the server. It stays valid.")
 
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if *forget {
 					return forgetSavedToken(c)
 				}
@@ -37,26 +37,26 @@ removed. In these cases, the exit code is 2.`,
 				if err != nil {
 					return err
 				}
-				return (&logout{call: c, client: client, force: *force}).run(ctx)
+				return (&logout{Call: c, client: client, force: *force}).run(ctx)
 			}
 		},
 	}
 }
 
 type logout struct {
-	*call
+	*Call
 	client *api.Client
 	force  bool
 }
 
 func (l *logout) run(ctx context.Context) error {
 	switch {
-	case l.options.curl || l.options.policy:
+	case l.Options.Curl || l.Options.Policy:
 		return l.revoke(ctx)
-	case l.anonymous && l.options.selection.withheld != "":
-		return usagef("Nothing was revoked")
-	case l.anonymous: // a proxy would add its own token to the request
-		l.printf("You are not logged in to %s.", l.client.Address())
+	case l.Anonymous && l.Options.Selection.Withheld != "":
+		return Usagef("Nothing was revoked")
+	case l.Anonymous: // a proxy would add its own token to the request
+		l.Printf("You are not logged in to %s.", l.client.Address())
 		return nil
 	}
 
@@ -64,11 +64,11 @@ func (l *logout) run(ctx context.Context) error {
 	switch {
 	case isTokenRejected(err):
 		return l.handleRejected()
-	case isStatus(err, http.StatusForbidden): // not a root token, and its policy may still allow the revocation
+	case IsStatus(err, http.StatusForbidden): // not a root token, and its policy may still allow the revocation
 	case err != nil:
 		return l.notRevoked(err)
 	case self.ID != l.client.Token():
-		return answerf("Nothing was revoked, because a proxy seems to replace your token with its own. Log out at the server's address")
+		return Responsef("Nothing was revoked, because a proxy seems to replace your token with its own. Log out at the server's address")
 	case self.Type == "batch":
 		return l.handleBatch(self)
 	case slices.Contains(self.Policies, "root") && !l.force:
@@ -80,7 +80,7 @@ func (l *logout) run(ctx context.Context) error {
 	if err := l.revoke(ctx); err != nil && !isTokenRejected(err) { // the lookup may have been the token's last use
 		return l.notRevoked(err)
 	}
-	l.success("Revoked your token at %s, with its child tokens and leases.", l.client.Address())
+	l.Success("Revoked your token at %s, with its child tokens and leases.", l.client.Address())
 	return l.removeCopy()
 }
 
@@ -90,31 +90,31 @@ func (l *logout) revoke(ctx context.Context) error {
 
 // forgetAdvice is the next step after a failure.
 func (l *logout) forgetAdvice() string {
-	if l.exportedToken() != "" {
+	if l.ExportedToken() != "" {
 		return `To stop using it, run "unset VAULT_TOKEN".`
 	}
 	return "It is still saved. To remove it without revoking it, add -forget."
 }
 
 func (l *logout) notRevoked(err error) error {
-	if isStatus(err, http.StatusForbidden) {
-		return answerf("The server refused to revoke the token, which needs the default policy or update on auth/token/revoke-self. %s",
+	if IsStatus(err, http.StatusForbidden) {
+		return Responsef("The server refused to revoke the token, which needs the default policy or update on auth/token/revoke-self. %s",
 			l.forgetAdvice())
 	}
-	return answerf("The token may still be valid. %s\n\nError logging out: %w", l.forgetAdvice(), err)
+	return Responsef("The token may still be valid. %s\n\nError logging out: %w", l.forgetAdvice(), err)
 }
 
 // handleRejected removes only a context's token. The issuer of any other token is unknown, so it may be valid elsewhere.
 func (l *logout) handleRejected() error {
-	if l.options.selection.saved.Token != l.client.Token() {
-		return answerf("Nothing was revoked: %s does not accept the token. It has expired, was revoked, or belongs to another server. %s",
+	if l.Options.Selection.Saved.Token != l.client.Token() {
+		return Responsef("Nothing was revoked: %s does not accept the token. It has expired, was revoked, or belongs to another server. %s",
 			l.client.Address(), l.forgetAdvice())
 	}
 
 	if err := l.removeCopy(); err != nil {
 		return err
 	}
-	l.printf("Removed the saved token. Nothing was revoked, because %s no longer accepts it.", l.client.Address())
+	l.Printf("Removed the saved token. Nothing was revoked, because %s no longer accepts it.", l.client.Address())
 	return nil
 }
 
@@ -122,13 +122,13 @@ func (l *logout) handleBatch(self ownToken) error {
 	if err := l.removeCopy(); err != nil {
 		return err
 	}
-	return answerf("A batch token cannot be revoked. It is no longer saved, but any copy stays valid for %s", humanSeconds(self.TTL))
+	return Responsef("A batch token cannot be revoked. It is no longer saved, but any copy stays valid for %s", HumanSeconds(self.TTL))
 }
 
 func (l *logout) confirmRoot(ctx context.Context) error {
 	const risk = "Its child tokens and leases would be revoked too, and generating another needs unseal or recovery keys."
-	if l.ReadPassword == nil || !l.ErrIsTerminal || l.options.nonInteractive {
-		return usagef("This is a root token. %s To revoke it, add -force", risk)
+	if l.ReadPassword == nil || !l.ErrIsTerminal || l.Options.NonInteractive {
+		return Usagef("This is a root token. %s To revoke it, add -force", risk)
 	}
 
 	fmt.Fprintf(l.Stderr, "This is a root token of %s.\n%s\nRevoke it? [y/N] ", l.client.Address(), risk)
@@ -146,17 +146,17 @@ func (l *logout) confirmRoot(ctx context.Context) error {
 	case <-ctx.Done():
 		fmt.Fprintln(l.Stderr)
 	}
-	return usagef("Nothing was revoked")
+	return Usagef("Nothing was revoked")
 }
 
 // removeCopy removes the saved token, if it is the one in use.
 func (l *logout) removeCopy() error {
-	isExported := l.exportedToken() != ""
+	isExported := l.ExportedToken() != ""
 	if isExported {
-		l.complain(ansiYellow, `WARNING! The token came from VAULT_TOKEN: run "unset VAULT_TOKEN".`)
+		l.Warn(`WARNING! The token came from VAULT_TOKEN: run "unset VAULT_TOKEN".`)
 	}
 
-	keeper, saved, err := l.savedToken()
+	keeper, saved, err := l.SavedToken()
 	switch {
 	case err != nil && isExported: // a pod may have no place to save tokens
 		return nil
@@ -165,38 +165,38 @@ func (l *logout) removeCopy() error {
 	case saved == l.client.Token():
 		return eraseToken(keeper, saved)
 	case saved != "":
-		l.complain(ansiYellow, "WARNING! A different token is still saved, and was not revoked.")
+		l.Warn("WARNING! A different token is still saved, and was not revoked.")
 	}
 	return nil
 }
 
-func forgetSavedToken(c *call) error {
-	if c.options.curl || c.options.policy || c.given("wrap-ttl") {
-		return usagef("-forget sends no request: leave out -output-curl-string, -output-policy and -wrap-ttl")
+func forgetSavedToken(c *Call) error {
+	if c.Options.Curl || c.Options.Policy || c.Given("wrap-ttl") {
+		return Usagef("-forget sends no request: leave out -output-curl-string, -output-policy and -wrap-ttl")
 	}
 
-	keeper, saved, err := c.savedToken()
+	keeper, saved, err := c.SavedToken()
 	if err != nil {
 		return err
 	}
-	if c.exportedToken() != "" {
-		return usagef(`The token in use comes from VAULT_TOKEN, which -forget cannot remove: run "unset VAULT_TOKEN"`)
+	if c.ExportedToken() != "" {
+		return Usagef(`The token in use comes from VAULT_TOKEN, which -forget cannot remove: run "unset VAULT_TOKEN"`)
 	}
 	if saved == "" {
-		c.println("There is no saved token.")
+		c.Println("There is no saved token.")
 		return nil
 	}
 
 	if err := eraseToken(keeper, saved); err != nil {
 		return err
 	}
-	c.success("Removed the saved token. It was not revoked.")
+	c.Success("Removed the saved token. It was not revoked.")
 	return nil
 }
 
-func eraseToken(keeper tokenKeeper, token string) error {
-	if err := keeper.erase(token); err != nil {
-		return usagef("Error removing the saved token: %w. Fix the error, and repeat this command with -forget", err)
+func eraseToken(keeper TokenKeeper, token string) error {
+	if err := keeper.Erase(token); err != nil {
+		return Usagef("Error removing the saved token: %w. Fix the error, and repeat this command with -forget", err)
 	}
 	return nil
 }

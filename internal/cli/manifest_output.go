@@ -11,12 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// messagePrefix turns a message into a YAML comment that differs from the manifest's own.
-const messagePrefix = "#| "
+// MessagePrefix turns a message into a YAML comment that differs from the manifest's own.
+const MessagePrefix = "#| "
 
 // runForManifest runs a command whose stdout must stay valid YAML if stderr joins it.
 // It always comments the messages, because a pod cannot detect "kubectl exec ... 2>&1".
-func (c *command) runForManifest(ctx context.Context, sys IO, path string, args []string) int {
+func (c *Command) runForManifest(ctx context.Context, sys IO, path string, args []string) int {
 	if sys.catchSignals != nil {
 		ctx = sys.catchSignals(ctx)
 		sys.catchSignals = nil // a second call would detach ctx from the signals
@@ -28,37 +28,37 @@ func (c *command) runForManifest(ctx context.Context, sys IO, path string, args 
 	}
 
 	stderr := sys.Stderr
-	sys.Stderr = &commentWriter{out: stderr}
+	sys.Stderr = &CommentWriter{Out: stderr}
 	sys.ErrIsTerminal = false // YAML forbids colour codes, even in comments
 
 	code := c.run(ctx, sys, path, args)
-	if code != exitOK {
-		fmt.Fprint(stderr, messagePrefix) // kubectl adds "command terminated with exit code N"
+	if code != ExitOK {
+		fmt.Fprint(stderr, MessagePrefix) // kubectl adds "command terminated with exit code N"
 	}
 	return code
 }
 
-// commentWriter writes whole lines as YAML comments.
-type commentWriter struct {
-	out   io.Writer
+// CommentWriter writes whole lines as YAML comments.
+type CommentWriter struct {
+	Out   io.Writer
 	first sync.Once
 }
 
-func (w *commentWriter) Write(p []byte) (int, error) {
+func (w *CommentWriter) Write(p []byte) (int, error) {
 	var b strings.Builder
 	w.first.Do(func() { b.WriteString("\n") }) // the file's last line may be unfinished
 	for line := range strings.Lines(string(p)) {
-		b.WriteString(strings.TrimSpace(messagePrefix+commentText(line)) + "\n")
+		b.WriteString(strings.TrimSpace(MessagePrefix+CommentText(line)) + "\n")
 	}
 
-	if _, err := io.WriteString(w.out, b.String()); err != nil {
+	if _, err := io.WriteString(w.Out, b.String()); err != nil {
 		return 0, err
 	}
 	return len(p), nil
 }
 
-// commentText replaces the characters that would end a YAML comment, or make it invalid.
-func commentText(text string) string {
+// CommentText replaces the characters that would end a YAML comment, or make it invalid.
+func CommentText(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsGraphic(r) || r == '\t' {
 			return r

@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// completeMFA prompts for the codes and passkeys that a login needs, and returns the login's token.
+// Complete prompts for the codes and passkeys that a login needs, and returns the login's token.
 // If it cannot prompt, it returns secret unchanged, so that the user can see what to send to sys/mfa/validate.
-func completeMFA(ctx context.Context, c *call, client *api.Client, secret *api.Secret) (*api.Secret, error) {
+func Complete(ctx context.Context, c *Call, client *api.Client, secret *api.Secret) (*api.Secret, error) {
 	methods := methodsToPrompt(secret)
-	if len(methods) == 0 || c.ReadPassword == nil || c.options.nonInteractive {
+	if len(methods) == 0 || c.ReadPassword == nil || c.Options.NonInteractive {
 		return secret, nil
 	}
 
@@ -30,16 +30,16 @@ func completeMFA(ctx context.Context, c *call, client *api.Client, secret *api.S
 
 	validated, err := client.Sys().MFAValidateWithContext(ctx, requestID, payload)
 	if err != nil {
-		return nil, apiError("Error validating the second factor", err)
+		return nil, APIError("Error validating the second factor", err)
 	}
 	if validated == nil {
-		return nil, answerf("The server accepted the second factor but sent no token: log in again")
+		return nil, Responsef("The server accepted the second factor but sent no token: log in again")
 	}
 	return validated, nil
 }
 
 // promptFactor returns the proof for one method. It is empty for a method that sends a push notification.
-func promptFactor(ctx context.Context, c *call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
+func promptFactor(ctx context.Context, c *Call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	if isPasskey(method) {
 		return promptPasskey(ctx, c, client, requestID, method)
 	}
@@ -51,7 +51,7 @@ func promptFactor(ctx context.Context, c *call, client *api.Client, requestID st
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
 	if err != nil {
-		return "", usagef("Error reading the code: %w", err)
+		return "", Usagef("Error reading the code: %w", err)
 	}
 	return strings.TrimSpace(string(typed)), nil
 }
@@ -69,7 +69,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	constraints := secret.Auth.MFARequirement.MFAConstraints
 	offered := 0
 	var methods []*api.MFAMethodID
-	for _, name := range sortedKeys(constraints) {
+	for _, name := range SortedKeys(constraints) {
 		c := constraints[name]
 		if c == nil || len(c.Any) == 0 || c.Any[0] == nil {
 			return nil

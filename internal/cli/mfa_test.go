@@ -10,40 +10,40 @@ const needsCode = `{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id
 
 // `vault login` and `vault write` prompt for the code that a login needs. Without a terminal, they print the MFA requirement.
 func TestSecondFactor(t *testing.T) {
-	responses := map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": ok(methodLogin)}
+	responses := map[string]Response{"PUT auth/jwt/login": OK(needsCode), "POST sys/mfa/validate": OK(MethodLogin)}
 	typed := " 123456\n"
 	for _, args := range [][]string{{"login", "-method=jwt", "role=r"}, {"write", "auth/jwt/login", "role=r"}} {
-		server := serve(t, responses)
-		term := newTerminal(t, server)
-		delete(term.env, "VAULT_TOKEN")
-		term.password = &typed
-		got := term.run(args...)
-		if got.code != 0 || got.stderr != "Code for the totp method app (will be hidden): \n" || !strings.Contains(got.stdout, "hvs.new") {
+		server := Serve(t, responses)
+		term := NewTerminal(t, server)
+		delete(term.Env, "VAULT_TOKEN")
+		term.Password = &typed
+		got := term.Run(args...)
+		if got.Code != 0 || got.Stderr != "Code for the totp method app (will be hidden): \n" || !strings.Contains(got.Stdout, "hvs.new") {
 			t.Errorf("%v: %+v", args, got)
 		}
-		if sent := server.lines(); len(sent) != 2 || sent[1] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["123456"]},"mfa_request_id":"r-1"}` {
+		if sent := server.Lines(); len(sent) != 2 || sent[1] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["123456"]},"mfa_request_id":"r-1"}` {
 			t.Errorf("%v sends %q", args, sent)
 		}
-		if saved, _ := os.ReadFile(term.tokenPath()); args[0] == "login" && string(saved) != "hvs.new" {
+		if saved, _ := os.ReadFile(term.TokenPath()); args[0] == "login" && string(saved) != "hvs.new" {
 			t.Errorf("login keeps %q", saved)
 		}
 
-		term.password = nil
-		got = term.run(args...)
+		term.Password = nil
+		got = term.Run(args...)
 		const want = "Key                             Value\n---                             -----\nmfa_request_id                  r-1\n" +
 			"mfa_constraint_all_totp_id      m-1\nmfa_constraint_all_totp_uses_passcode    true\nmfa_constraint_all_totp_name    app\n"
-		if got.code != 0 || strings.Join(strings.Fields(got.stdout), " ") != strings.Join(strings.Fields(want), " ") {
+		if got.Code != 0 || strings.Join(strings.Fields(got.Stdout), " ") != strings.Join(strings.Fields(want), " ") {
 			t.Errorf("%v without a terminal: %+v", args, got)
 		}
 	}
 }
 
 func TestSecondFactorIsRefused(t *testing.T) {
-	server := serve(t, map[string]answer{"PUT auth/jwt/login": ok(needsCode), "POST sys/mfa/validate": {403, `{"errors":["login MFA: the code is invalid or has expired"]}`}})
-	term := newTerminal(t, server)
+	server := Serve(t, map[string]Response{"PUT auth/jwt/login": OK(needsCode), "POST sys/mfa/validate": {403, `{"errors":["login MFA: the code is invalid or has expired"]}`}})
+	term := NewTerminal(t, server)
 	typed := "1"
-	term.password = &typed
-	if got := term.run("login", "-method=jwt", "role=r"); got.code != 2 || !strings.Contains(got.stderr, "the code is invalid or has expired") {
+	term.Password = &typed
+	if got := term.Run("login", "-method=jwt", "role=r"); got.Code != 2 || !strings.Contains(got.Stderr, "the code is invalid or has expired") {
 		t.Errorf("%+v", got)
 	}
 }

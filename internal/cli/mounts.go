@@ -12,10 +12,10 @@ import (
 type mountFlags struct {
 	description, path, listing, tokenType, pluginName, pluginVersion, identityKey string
 
-	defaultTTL, maxTTL                                     leaseTTL
-	requestKeys, responseKeys, passthrough, allowedHeaders list
-	managedKeys, delegated                                 list
-	options                                                pairs
+	defaultTTL, maxTTL                                     LeaseTTL
+	requestKeys, responseKeys, passthrough, allowedHeaders List
+	managedKeys, delegated                                 List
+	options                                                Pairs
 	version                                                int
 
 	forceNoCache, local, sealWrap, externalEntropy, trimSlashes, overridePinned bool
@@ -65,8 +65,8 @@ func (m *mountFlags) input(kind string) *api.MountInput {
 		ExternalEntropyAccess: m.externalEntropy,
 		Options:               m.allOptions(),
 		Config: api.MountConfigInput{
-			DefaultLeaseTTL:           m.defaultTTL.text(),
-			MaxLeaseTTL:               m.maxTTL.text(),
+			DefaultLeaseTTL:           m.defaultTTL.Text(),
+			MaxLeaseTTL:               m.maxTTL.Text(),
 			ForceNoCache:              m.forceNoCache,
 			AuditNonHMACRequestKeys:   m.requestKeys,
 			AuditNonHMACResponseKeys:  m.responseKeys,
@@ -116,21 +116,21 @@ func (m *mountFlags) allOptions() map[string]string {
 }
 
 // changes is the body of tune: what was given, even if empty, and nothing else.
-func (m *mountFlags) changes(c *call) api.TuneMountConfigInput {
+func (m *mountFlags) changes(c *Call) api.TuneMountConfigInput {
 	var input api.TuneMountConfigInput
 	text := func(flag, value string, field **string) {
-		if c.given(flag) {
+		if c.Given(flag) {
 			*field = &value
 		}
 	}
-	texts := func(flag string, value list, field **[]string) {
-		if c.given(flag) {
+	texts := func(flag string, value List, field **[]string) {
+		if c.Given(flag) {
 			values := append([]string{}, value...)
 			*field = &values
 		}
 	}
 	toggle := func(flag string, value bool, field **bool) {
-		if c.given(flag) {
+		if c.Given(flag) {
 			*field = &value
 		}
 	}
@@ -156,13 +156,13 @@ func (m *mountFlags) changes(c *call) api.TuneMountConfigInput {
 }
 
 // printMounts prints a table of mounts, one row each as cells makes it.
-func printMounts(c *call, mounts map[string]*api.MountOutput, heads string, cells func(path string, m *api.MountOutput) string) error {
-	return c.print(mounts, func() string {
+func printMounts(c *Call, mounts map[string]*api.MountOutput, heads string, cells func(path string, m *api.MountOutput) string) error {
+	return c.Print(mounts, func() string {
 		rows := []string{heads}
-		for _, path := range sortedKeys(mounts) {
-			rows = append(rows, cells(c.outName(path), mounts[path]))
+		for _, path := range SortedKeys(mounts) {
+			rows = append(rows, cells(c.OutName(path), mounts[path]))
 		}
-		return table(rows)
+		return Table(rows)
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 
 const brailleBlank = '\u2800'
 
-// isInvisible reports whether a terminal interprets r, or shows it as nothing or as a space. The plain space is not included.
-func isInvisible(r rune) bool {
+// IsInvisible reports whether a terminal interprets r, or shows it as nothing or as a space. The plain space is not included.
+func IsInvisible(r rune) bool {
 	return !strconv.IsPrint(r) || r == brailleBlank || unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
@@ -20,11 +20,11 @@ func hasOuterSpace(path string) bool {
 	return slices.ContainsFunc(strings.Split(path, "/"), func(segment string) bool { return segment != strings.Trim(segment, " ") })
 }
 
-// escapeInvisible replaces invisible characters with Go's escapes. It keeps the tabs and line breaks of a message.
-func escapeInvisible(text string) string {
+// EscapeInvisible replaces invisible characters with Go's escapes. It keeps the tabs and line breaks of a message.
+func EscapeInvisible(text string) string {
 	var escaped strings.Builder
 	for _, r := range strings.ReplaceAll(text, "\r\n", "\n") {
-		if isInvisible(r) && r != '\n' && r != '\t' {
+		if IsInvisible(r) && r != '\n' && r != '\t' {
 			escaped.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		} else {
 			escaped.WriteRune(r)
@@ -34,40 +34,40 @@ func escapeInvisible(text string) string {
 }
 
 // A nameFormat returns a name as it is printed.
-type nameFormat func(name string) string
+type NameFormat func(name string) string
 
-func plainName(name string) string { return name }
+func PlainName(name string) string { return name }
 
-// on returns f for a pipe. For a terminal, it returns a format that also quotes each name that could be mistaken for another.
-func (f nameFormat) on(isTerminal bool) nameFormat {
+// On returns f for a pipe. For a terminal, it returns a format that also quotes each name that could be mistaken for another.
+func (f NameFormat) On(isTerminal bool) NameFormat {
 	if !isTerminal {
 		return f
 	}
 
 	return func(name string) string {
 		looksQuoted := strings.HasPrefix(name, `"`)
-		if looksQuoted || hasOuterSpace(name) || strings.ContainsFunc(name, isInvisible) {
-			return escapeInvisible(strconv.Quote(name))
+		if looksQuoted || hasOuterSpace(name) || strings.ContainsFunc(name, IsInvisible) {
+			return EscapeInvisible(strconv.Quote(name))
 		}
 		return f(name)
 	}
 }
 
-// outName formats a name for stdout. Only a terminal gets quotes.
-func (sys IO) outName(name string) string { return nameFormat(plainName).on(sys.OutIsTerminal)(name) }
+// OutName formats a name for stdout. Only a terminal gets quotes.
+func (sys IO) OutName(name string) string { return NameFormat(PlainName).On(sys.OutIsTerminal)(name) }
 
-// errName is outName for stderr.
-func (sys IO) errName(name string) string { return nameFormat(plainName).on(sys.ErrIsTerminal)(name) }
+// ErrName is outName for stderr.
+func (sys IO) ErrName(name string) string { return NameFormat(PlainName).On(sys.ErrIsTerminal)(name) }
 
-// reportName is outName for the commands that work on folders, which quote some names on a pipe too.
-func (sys IO) reportName(name string) string {
-	return nameFormat(visibleName).on(sys.OutIsTerminal)(name)
+// ReportName is outName for the commands that work on folders, which quote some names on a pipe too.
+func (sys IO) ReportName(name string) string {
+	return NameFormat(VisibleName).On(sys.OutIsTerminal)(name)
 }
 
-// shellWord quotes an argument of a suggested command, so that it is both visible and safe to paste.
-func shellWord(text string) string {
-	if !strings.ContainsFunc(text, isInvisible) {
-		return quote(text)
+// ShellWord quotes an argument of a suggested command, so that it is both visible and safe to paste.
+func ShellWord(text string) string {
+	if !strings.ContainsFunc(text, IsInvisible) {
+		return ShellQuote(text)
 	}
 
 	var word strings.Builder
@@ -82,31 +82,31 @@ func shellWord(text string) string {
 	return "$'" + word.String() + "'"
 }
 
-// warnOfOuterSpace is for a path that is taken exactly. If the space is a mistake, a deletion would succeed but delete nothing.
-func (sys IO) warnOfOuterSpace(arg string) {
+// WarnOfOuterSpace is for a path that is taken exactly. If the space is a mistake, a deletion would succeed but delete nothing.
+func (sys IO) WarnOfOuterSpace(arg string) {
 	if hasTrimmableSpace(arg) {
-		sys.complain(ansiYellow, "WARNING! The path "+strconv.Quote(arg)+" begins or ends with a space, which is part of the name.")
+		sys.Warn("WARNING! The path " + strconv.Quote(arg) + " begins or ends with a space, which is part of the name.")
 	}
 }
 
-// printable quotes untrusted text, such as an object name, if it has characters that a terminal would interpret.
-func printable(text string) string {
+// Printable quotes untrusted text, such as an object name, if it has characters that a terminal would interpret.
+func Printable(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(text)
 	}
 	return text
 }
 
-// visibleName quotes a name that a terminal would interpret, or whose ends would be invisible.
-func visibleName(name string) string {
+// VisibleName quotes a name that a terminal would interpret, or whose ends would be invisible.
+func VisibleName(name string) string {
 	if name == "" || name != strings.TrimSpace(name) {
 		return strconv.Quote(name)
 	}
-	return printable(name)
+	return Printable(name)
 }
 
-// quote is text as one word of a shell.
-func quote(text string) string {
+// ShellQuote is text as one word of a shell.
+func ShellQuote(text string) string {
 	if !strings.ContainsAny(text, " '\"\\$`&|;<>()*?[]#~!{}\t\n") {
 		return text
 	}

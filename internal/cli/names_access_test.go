@@ -19,7 +19,7 @@ func TestAccessCommandsKeepNamesApart(t *testing.T) {
 		"policy|explain|v2/data/db ":                     `read "v2/data/db "`,
 		"token|create|-policy=p\u3164":                   `["default" "p\u3164"]`,
 	} {
-		if got := n.tty.run(strings.Split(line, "|")...); !strings.Contains(got.stdout, want) {
+		if got := n.tty.Run(strings.Split(line, "|")...); !strings.Contains(got.Stdout, want) {
 			t.Errorf("%+q: want %s in %+v", line, want, got)
 		}
 	}

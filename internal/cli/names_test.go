@@ -29,21 +29,21 @@ func lookAlikes(random *rand.Rand) []string {
 // namesTest runs commands against a real server, with a pipe or a terminal as their output.
 type namesTest struct {
 	*treeTest
-	pipe, tty *terminal
+	pipe, tty *Terminal
 }
 
 func newNamesTest(t *treeTest) namesTest {
 	env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root", "NO_COLOR": "1"}
-	return namesTest{t, &terminal{env: env}, &terminal{env: env, outIsTTY: true, errIsTTY: true}}
+	return namesTest{t, &Terminal{Env: env}, &Terminal{Env: env, OutIsTTY: true, ErrIsTTY: true}}
 }
 
-func (t namesTest) succeed(term *terminal, args ...string) string {
+func (t namesTest) succeed(term *Terminal, args ...string) string {
 	t.Helper()
-	got := term.run(args...)
-	if got.code != 0 {
+	got := term.Run(args...)
+	if got.Code != 0 {
 		t.Fatalf("%q: %+v", args, got)
 	}
-	return got.stdout
+	return got.Stdout
 }
 
 // expectListing checks that a pipe gets the names as they are, and that a terminal shows each one unambiguously.
@@ -169,7 +169,7 @@ func (t namesTest) showsNames() {
 		"kv|cp|v2/no\u3164|v2/x":      `v2/no\u3164`,
 		"kv|get|v2/f\u3164'":          `kv list $'v2/f\xe3\x85\xa4\x27/'`,
 	} {
-		if got := t.tty.run(strings.Split(line, "|")...); !strings.Contains(got.stdout+got.stderr, want) {
+		if got := t.tty.Run(strings.Split(line, "|")...); !strings.Contains(got.Stdout+got.Stderr, want) {
 			t.Errorf("%+q: want %s in %+v", line, want, got)
 		}
 	}
@@ -190,8 +190,8 @@ func TestSuggestedArgumentsReachTheCommandUnchanged(t *testing.T) {
 
 	script := `printf '%s\0'`
 	for _, name := range names {
-		word := shellWord(name)
-		if strings.ContainsFunc(word, isInvisible) {
+		word := ShellWord(name)
+		if strings.ContainsFunc(word, IsInvisible) {
 			t.Errorf("%+q is invisible", word)
 		}
 		script += " " + word

@@ -50,24 +50,24 @@ func oidcArguments(data map[string]any) (oidcOptions, error) {
 		mode: text("callbackmode", "client"), scheme: text("callbackmethod", ""), host: text("callbackhost", ""), callbackPort: text("callbackport", ""),
 	}
 	if o.mode != "client" && o.mode != "direct" {
-		return o, usagef("callbackmode must be client or direct, not %q", o.mode)
+		return o, Usagef("callbackmode must be client or direct, not %q", o.mode)
 	}
 	var err error
 	if o.skipBrowser, err = strconv.ParseBool(text("skip_browser", "false")); err != nil {
-		return o, usagef("skip_browser must be true or false")
+		return o, Usagef("skip_browser must be true or false")
 	}
 	for _, ignored := range []string{"mount", "show_qr", "abort_on_error"} {
 		delete(data, ignored)
 	}
 	for name := range data {
-		return o, usagef("-method=oidc has no argument %q: it takes role, port, listenaddress, callbackmode, callbackhost, callbackport, callbackmethod and skip_browser", name)
+		return o, Usagef("-method=oidc has no argument %q: it takes role, port, listenaddress, callbackmode, callbackhost, callbackport, callbackmethod and skip_browser", name)
 	}
 	return o, nil
 }
 
 // withOIDC logs in by browser.
-func (l *login) withOIDC(ctx context.Context, c *call, client *api.Client) (*api.Secret, error) {
-	data, err := c.data(0)
+func (l *login) withOIDC(ctx context.Context, c *Call, client *api.Client) (*api.Secret, error) {
+	data, err := c.Data(0)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (l *login) withOIDC(ctx context.Context, c *call, client *api.Client) (*api
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(o.listen, o.port))
 	if err != nil {
-		return nil, usagef("Cannot listen for the browser's redirect: %w. Free the port, or add port=NUMBER", err)
+		return nil, Usagef("Cannot listen for the browser's redirect: %w. Free the port, or add port=NUMBER", err)
 	}
 	defer listener.Close()
 	_, port, err := net.SplitHostPort(listener.Addr().String())
@@ -94,7 +94,7 @@ func (l *login) withOIDC(ctx context.Context, c *call, client *api.Client) (*api
 		return nil, err
 	}
 	if interval > 0 {
-		return nil, usagef("the role requires direct mode: add callbackmode=direct")
+		return nil, Usagef("the role requires direct mode: add callbackmode=direct")
 	}
 	f.open(ctx, c, where, o.skipBrowser)
 	return f.await(ctx, listener)
@@ -118,23 +118,23 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 		if role != "" {
 			roleName = fmt.Sprintf("role %q", role)
 		}
-		return "", 0, answerf("The server does not allow the redirect URI %s for %s: add that URI to the role's allowed_redirect_uris", redirect, roleName)
+		return "", 0, Responsef("The server does not allow the redirect URI %s for %s: add that URI to the role's allowed_redirect_uris", redirect, roleName)
 	}
 	u, err := url.Parse(where)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {
-		return "", 0, answerf("the server returned a login URL that is not an HTTP or HTTPS URL")
+		return "", 0, Responsef("the server returned a login URL that is not an HTTP or HTTPS URL")
 	}
 	f.state = u.Query().Get("state")
 	return where, interval, nil
 }
 
 // open shows where to log in, and goes there.
-func (f *oidcLogin) open(ctx context.Context, c *call, where string, byHand bool) {
+func (f *oidcLogin) open(ctx context.Context, c *Call, where string, byHand bool) {
 	if byHand {
 		fmt.Fprintf(c.Stderr, "To log in, open this link in a browser within five minutes:\n\n    %s\n\n", where)
 		return
 	}
-	openBrowser(ctx, c, "Log in at your identity provider within five minutes.", where)
+	OpenBrowser(ctx, c, "Log in at your identity provider within five minutes.", where)
 }
 
 // await serves the browser until it brings the answer.
@@ -144,7 +144,7 @@ func (f *oidcLogin) await(ctx context.Context, listener net.Listener) (*api.Secr
 	mux.HandleFunc("POST /oidc/callback", f.callback) // oidc_response_mode=form_post
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	go server.Serve(listener) // ends with Shutdown
-	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
+	ctx, cancel := context.WithTimeout(ctx, BrowserTimeout)
 	defer cancel()
 	select {
 	case r := <-f.done:
@@ -155,7 +155,7 @@ func (f *oidcLogin) await(ctx context.Context, listener net.Listener) (*api.Secr
 	case <-ctx.Done():
 		server.Close()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return nil, answerf("The login in the browser did not finish within five minutes: run the command again")
+			return nil, Responsef("The login in the browser did not finish within five minutes: run the command again")
 		}
 		return nil, ctx.Err()
 	}
@@ -184,7 +184,7 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	secret, err := f.client.Logical().ReadWithDataWithContext(r.Context(), f.path+"callback", data)
 	if err == nil && secret == nil {
-		err = answerf("The server sent no token: check that -method and -path refer to the same auth method")
+		err = Responsef("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	if err != nil {
 		w.WriteHeader(http.StatusBadRequest)

@@ -15,10 +15,10 @@ import (
 )
 
 // direct logs in by a browser that may be on another machine: the provider sends it to the server, which is asked for the outcome.
-func (f *oidcLogin) direct(ctx context.Context, c *call, o oidcOptions) (*api.Secret, error) {
+func (f *oidcLogin) direct(ctx context.Context, c *Call, o oidcOptions) (*api.Secret, error) {
 	server, err := url.Parse(f.client.Address())
 	if err != nil {
-		return nil, usagef("the server's address is not a valid URL: %w", err)
+		return nil, Usagef("the server's address is not a valid URL: %w", err)
 	}
 	host, port := cmp.Or(o.host, server.Hostname()), cmp.Or(o.callbackPort, server.Port())
 	if port != "" {
@@ -31,14 +31,14 @@ func (f *oidcLogin) direct(ctx context.Context, c *call, o oidcOptions) (*api.Se
 		return nil, err
 	}
 	if interval == 0 {
-		return nil, usagef("the role does not use direct mode: leave out callbackmode, or set callback_mode=direct on the role")
+		return nil, Usagef("the role does not use direct mode: leave out callbackmode, or set callback_mode=direct on the role")
 	}
 	f.open(ctx, c, where, o.skipBrowser)
 	return f.poll(ctx, interval)
 }
 
 func namespacePath(client *api.Client) string {
-	if ns := cleanPath(client.Namespace()); ns != "" {
+	if ns := CleanPath(client.Namespace()); ns != "" {
 		return ns + "/"
 	}
 	return ""
@@ -46,12 +46,12 @@ func namespacePath(client *api.Client) string {
 
 // poll asks the server until the login has ended.
 func (f *oidcLogin) poll(ctx context.Context, interval time.Duration) (*api.Secret, error) {
-	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
+	ctx, cancel := context.WithTimeout(ctx, BrowserTimeout)
 	defer cancel()
 	for {
 		if !timing.Sleep(ctx, interval) {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return nil, answerf("The login in the browser did not finish within five minutes: run the command again")
+				return nil, Responsef("The login in the browser did not finish within five minutes: run the command again")
 			}
 			return nil, ctx.Err()
 		}

@@ -49,7 +49,7 @@ func browserServer(t *testing.T, authURL string, visits []url.Values) (address s
 			io.WriteString(w, `{"errors":["Vault login failed."]}`)
 			return
 		}
-		io.WriteString(w, methodLogin)
+		io.WriteString(w, MethodLogin)
 	})
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)
@@ -71,12 +71,12 @@ func TestLoginOIDC(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			address, pages, asked := browserServer(t, authURL, c.visits)
-			term := newTerminal(t, nil)
-			term.env["VAULT_ADDR"] = address
-			delete(term.env, "VAULT_TOKEN")
-			r := term.run("login", "-method=oidc", "-path=sso", "-no-store", "port=0", "skip_browser=true", "role=dev", "listenaddress=127.0.0.1", "callbackhost=127.0.0.1")
-			if r.code != c.code || !strings.Contains(r.stdout+r.stderr, c.want) || !strings.Contains(r.stderr, "    "+authURL+"\n") {
-				t.Errorf("code %d\n%s\n%s", r.code, r.stdout, r.stderr)
+			term := NewTerminal(t, nil)
+			term.Env["VAULT_ADDR"] = address
+			delete(term.Env, "VAULT_TOKEN")
+			r := term.Run("login", "-method=oidc", "-path=sso", "-no-store", "port=0", "skip_browser=true", "role=dev", "listenaddress=127.0.0.1", "callbackhost=127.0.0.1")
+			if r.Code != c.code || !strings.Contains(r.Stdout+r.Stderr, c.want) || !strings.Contains(r.Stderr, "    "+authURL+"\n") {
+				t.Errorf("code %d\n%s\n%s", r.Code, r.Stdout, r.Stderr)
 			}
 			last := ""
 			for range c.visits {
@@ -97,11 +97,11 @@ func TestLoginOIDC(t *testing.T) {
 func TestLoginOIDCNamesTheRoleThatRefusesTheRedirect(t *testing.T) {
 	address, _, _ := browserServer(t, "", nil)
 	for want, args := range map[string][]string{"for the default role: add": nil, `for role "dev": add`: {"role=dev"}} {
-		term := newTerminal(t, nil)
-		term.env["VAULT_ADDR"] = address
-		r := term.run(append([]string{"login", "-method=oidc", "-path=sso", "port=0", "skip_browser=true"}, args...)...)
-		if r.code != 2 || !strings.Contains(r.stderr, want) {
-			t.Errorf("%v: %d, %s", args, r.code, r.stderr)
+		term := NewTerminal(t, nil)
+		term.Env["VAULT_ADDR"] = address
+		r := term.Run(append([]string{"login", "-method=oidc", "-path=sso", "port=0", "skip_browser=true"}, args...)...)
+		if r.Code != 2 || !strings.Contains(r.Stderr, want) {
+			t.Errorf("%v: %d, %s", args, r.Code, r.Stderr)
 		}
 	}
 }
@@ -109,16 +109,16 @@ func TestLoginOIDCNamesTheRoleThatRefusesTheRedirect(t *testing.T) {
 func TestLoginOIDCRefuses(t *testing.T) {
 	for want, answerURL := range map[string]string{"does not allow the redirect": "", "not an HTTP or HTTPS URL": "file:///etc/passwd?state=s1"} {
 		address, _, _ := browserServer(t, answerURL, nil)
-		term := newTerminal(t, nil)
-		term.env["VAULT_ADDR"] = address
-		if r := term.run("login", "-method=oidc", "-path=sso", "port=0", "skip_browser=true"); r.code != 2 || !strings.Contains(r.stderr, want) {
-			t.Errorf("%d, %s", r.code, r.stderr)
+		term := NewTerminal(t, nil)
+		term.Env["VAULT_ADDR"] = address
+		if r := term.Run("login", "-method=oidc", "-path=sso", "port=0", "skip_browser=true"); r.Code != 2 || !strings.Contains(r.Stderr, want) {
+			t.Errorf("%d, %s", r.Code, r.Stderr)
 		}
 	}
-	term := newTerminal(t, nil)
+	term := NewTerminal(t, nil)
 	for _, args := range [][]string{{"skip_browser=maybe"}, {"colour=red"}, {"port=none"}} {
-		if r := term.run(append([]string{"login", "-method=oidc"}, args...)...); r.code != 1 {
-			t.Errorf("%v: %d, %s", args, r.code, r.stderr)
+		if r := term.Run(append([]string{"login", "-method=oidc"}, args...)...); r.Code != 1 {
+			t.Errorf("%v: %d, %s", args, r.Code, r.Stderr)
 		}
 	}
 }

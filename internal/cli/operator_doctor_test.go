@@ -8,7 +8,7 @@ import (
 func TestDoctorExplainsAWaitingRestore(t *testing.T) {
 	const reason = "the bucket has two histories"
 	for state, waits := range map[string]bool{"waiting": true, "no-snapshot": false} {
-		r, err := fetchReport(t.Context(), clientOf(t, map[string]string{
+		r, err := FetchReport(t.Context(), ClientOf(t, map[string]string{
 			"sys/doctor":      `{"errors":["Vault is sealed"]}`,
 			"sys/seal-status": `{"sealed":true,"restore":{"state":"` + state + `"},"warnings":["` + reason + `"]}`,
 		}))
@@ -16,7 +16,7 @@ func TestDoctorExplainsAWaitingRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if text := formatReport(r); strings.Contains(text, reason) != waits || strings.Contains(text, "then join it") == waits {
+		if text := FormatReport(r); strings.Contains(text, reason) != waits || strings.Contains(text, "then join it") == waits {
 			t.Errorf("%s:\n%s", state, text)
 		}
 	}

@@ -10,9 +10,9 @@ func drTokenFlag(f *flag.FlagSet) {
 }
 
 // withDRToken is the setup of a command whose only flag is -dr-token.
-func withDRToken(r request) func(*flag.FlagSet) action {
-	return func(f *flag.FlagSet) action {
+func withDRToken(r Request) func(*flag.FlagSet) Action {
+	return func(f *flag.FlagSet) Action {
 		drTokenFlag(f)
-		return r.action()
+		return r.Action()
 	}
 }

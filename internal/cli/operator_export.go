@@ -11,11 +11,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func exportCommand() *command {
-	return &command{
-		name: "export", synopsis: "Export all data to a file that other tools can read", activity: "Exporting", status: statusAlways,
-		usage: "[options] FILE", min: 1, max: 1, output: plain,
-		help: `
+func ExportCommand() *Command {
+	return &Command{
+		Name: "export", Synopsis: "Export all data to a file that other tools can read", Activity: "Exporting", Status: StatusAlways,
+		Usage: "[options] FILE", Min: 1, Max: 1, Output: Plain,
+		Help: `
 Exports all of the cluster's data as JSON lines: every version of every secret, and all policies, users, tokens,
 keys and leases. The export is not protected by the cluster's own encryption. Instead, the file is encrypted with
 the age or PGP public keys that you pass.
@@ -25,36 +25,36 @@ the age or PGP public keys that you pass.
 
 '{program} operator import' loads the file into a new cluster. The export needs a root token, or
 sudo on sys/storage/export.`,
-		setup: func(f *flag.FlagSet) action {
-			var recipients, keyFiles list
+		Setup: func(f *flag.FlagSet) Action {
+			var recipients, keyFiles List
 			f.Var(&recipients, "age", "Encrypt the export with this age public `key` (age1…). May be repeated.")
 			f.Var(&keyFiles, "pgp-key", "Encrypt the export with the PGP public key in this `file`. May be repeated.")
 			unencrypted := f.Bool("unencrypted", false,
 				"Do not encrypt the export. Anyone who can read the file can then read every secret.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
-					return usagef("The file would contain every secret in plain text: " +
+					return Usagef("The file would contain every secret in plain text: " +
 						"encrypt it with -age or -pgp-key, or confirm with -unencrypted")
 				}
-				keys, err := pgpKeys(keyFiles)
+				keys, err := PGPKeys(keyFiles)
 				if err != nil {
 					return err
 				}
 
-				return saveFile(c.args[0], "export", func(file *os.File) error {
-					w := io.MultiWriter(file, c.statusLine.counter("Exporting", 0))
+				return SaveFile(c.Args[0], "export", func(file *os.File) error {
+					w := io.MultiWriter(file, c.StatusLine.Counter("Exporting", 0))
 					body := map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}
 					err := receiveExport(ctx, client, w, body)
-					return apiError("Error exporting", err)
+					return APIError("Error exporting", err)
 				})
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
-	prepareToStream(client)
+	PrepareToStream(client)
 
 	req := client.NewRequest(http.MethodPost, "/v1/sys/storage/export")
 	if err := req.SetJSONBody(body); err != nil {

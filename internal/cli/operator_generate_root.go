@@ -20,11 +20,11 @@ type generateRoot struct {
 	otp, pgpKey, nonce, encoded             string
 }
 
-func generateRootCommand() *command {
-	return &command{
-		name: "generate-root", synopsis: "Create a root token from unseal keys",
-		usage: "[options] [KEY]", max: 1, output: formatted,
-		help: `
+func generateRootCommand() *Command {
+	return &Command{
+		Name: "generate-root", Synopsis: "Create a root token from unseal keys",
+		Usage: "[options] [KEY]", Max: 1, Output: Formatted,
+		Help: `
 Creates a root token. One person runs the command with -init, and saves the one-time password from the output. Key
 holders then enter their unseal or recovery keys until the threshold is reached. The person who enters the last key
 sees the token, encoded with the one-time password. By default, each person needs a token with sudo on
@@ -38,7 +38,7 @@ sys/generate-root/*.
 If you hold enough keys yourself, send them in one request, which no other client can disturb:
 
     $ {cmd} -all-keys`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var g generateRoot
 			f.BoolVar(&g.start, "init", false, "Start a root token generation.")
 			f.BoolVar(&g.allKeys, "all-keys", false, "Prompt for all required keys, or read them from stdin, and print the root token.")
@@ -49,14 +49,14 @@ If you hold enough keys yourself, send them in one request, which no other clien
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
 			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use this flag instead of -otp.")
 			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. The default is the one that -init saved, or the server's.")
-			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
-			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
-			return request(g.run).action()
+			RefuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
+			RefuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
+			return Request(g.run).Action()
 		},
 	}
 }
 
-func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) error {
+func (g *generateRoot) run(ctx context.Context, c *Call, client *api.Client) error {
 	sys := client.Sys()
 	switch {
 	case g.allKeys:
@@ -67,15 +67,15 @@ func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) err
 		return g.decode(ctx, c)
 	case g.cancel:
 		if err := sys.GenerateRootCancelWithContext(ctx); err != nil {
-			return apiError("Error canceling the attempt", err)
+			return APIError("Error canceling the attempt", err)
 		}
 		removeRootNonce(c)
-		c.println("Success! No root token is being generated now.")
+		c.Println("Success! No root token is being generated now.")
 		return nil
 	case g.status:
 		st, err := sys.GenerateRootStatusWithContext(ctx)
 		if err != nil {
-			return apiError("Error reading the progress", err)
+			return APIError("Error reading the progress", err)
 		}
 		return printRoot(c, st)
 	case g.start:
@@ -85,44 +85,44 @@ func (g *generateRoot) run(ctx context.Context, c *call, client *api.Client) err
 }
 
 // printOTP makes a password as long as the server's tokens are.
-func (g *generateRoot) printOTP(ctx context.Context, c *call, client *api.Client) error {
+func (g *generateRoot) printOTP(ctx context.Context, c *Call, client *api.Client) error {
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
 	if err != nil {
-		return apiError("Error reading the progress", err)
+		return APIError("Error reading the progress", err)
 	}
 	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	otp := make([]byte, st.OTPLength)
 	for i := range otp {
 		n, err := rand.Int(rand.Reader, big.NewInt(int64(len(alphabet))))
 		if err != nil {
-			return usagef("Error generating a one-time password: %w", err)
+			return Usagef("Error generating a one-time password: %w", err)
 		}
 		otp[i] = alphabet[n.Int64()]
 	}
-	return c.print(map[string]any{"otp": string(otp), "otp_length": st.OTPLength}, func() string { return string(otp) })
+	return c.Print(map[string]any{"otp": string(otp), "otp_length": st.OTPLength}, func() string { return string(otp) })
 }
 
-func (g *generateRoot) decode(ctx context.Context, c *call) error {
+func (g *generateRoot) decode(ctx context.Context, c *Call) error {
 	if g.otp == "" {
-		return usagef("-decode needs -otp: pass the one-time password that -init printed")
+		return Usagef("-decode needs -otp: pass the one-time password that -init printed")
 	}
 	encoded := g.encoded
 	if encoded == "-" {
 		var err error
-		if encoded, err = c.pipedSecret(ctx, "Encoded token"); err != nil {
+		if encoded, err = c.PipedSecret(ctx, "Encoded token"); err != nil {
 			return err
 		}
 	}
-	return printDecodedRoot(c.print, encoded, g.otp)
+	return printDecodedRoot(c.Print, encoded, g.otp)
 }
 
 func printDecodedRoot(show func(any, func() string) error, encoded, otp string) error {
 	raw, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil {
-		return usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
+		return Usagef("The encoded token is not base64 (%w): copy the whole value of \"Encoded Token\"", err)
 	}
 	if len(raw) != len(otp) {
-		return usagef("Error decoding the token: it has %d characters and the OTP has %d, but their lengths must match", len(raw), len(otp))
+		return Usagef("Error decoding the token: it has %d characters and the OTP has %d, but their lengths must match", len(raw), len(otp))
 	}
 	for i := range raw {
 		raw[i] ^= otp[i]
@@ -130,40 +130,40 @@ func printDecodedRoot(show func(any, func() string) error, encoded, otp string) 
 	return show(map[string]string{"token": string(raw)}, func() string { return string(raw) })
 }
 
-func (g *generateRoot) begin(ctx context.Context, c *call, client *api.Client) error {
+func (g *generateRoot) begin(ctx context.Context, c *Call, client *api.Client) error {
 	key := ""
 	if g.pgpKey != "" {
 		var err error
-		if key, err = pgpKey(g.pgpKey); err != nil {
+		if key, err = PgpKey(g.pgpKey); err != nil {
 			return err
 		}
 	}
 	st, err := client.Sys().GenerateRootInitWithContext(ctx, g.otp, key)
 	if err != nil {
-		return apiError("Error starting the attempt", err)
+		return APIError("Error starting the attempt", err)
 	}
 
 	saveRootNonce(c, st.Nonce)
 	return printRoot(c, st)
 }
 
-func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client) error {
-	alsoNeeds(c, "sys/generate-root/attempt", "read", "sudo")
+func (g *generateRoot) provide(ctx context.Context, c *Call, client *api.Client) error {
+	AlsoNeeds(c, "sys/generate-root/attempt", "read", "sudo")
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
-	if err != nil && !isInterceptedRequest(err) {
-		return apiError("Error reading the progress", err)
+	if err != nil && !IsInterceptedRequest(err) {
+		return APIError("Error reading the progress", err)
 	}
 	nonce := g.nonce
 	if nonce == "" && err == nil {
 		if !st.Started {
-			return usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
+			return Usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
 		}
 		nonce, err = chooseRootNonce(st.Nonce, savedRootNonce(c))
 		if err != nil {
 			return err
 		}
-		if c.isTable() {
-			c.complain("", "Operation nonce: "+nonce)
+		if c.IsTable() {
+			c.Note("Operation nonce: " + nonce)
 		}
 	}
 
@@ -173,37 +173,37 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 		}
 	}
 
-	share, err := c.secretArg(ctx, 0, "Unseal Key")
+	share, err := c.SecretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err
 	}
 
-	ctx, release := c.shield(ctx)
+	ctx, release := c.Shield(ctx)
 	defer release()
 
 	expectsToken := st != nil && st.Nonce != "" && st.Progress == st.Required-1
 	if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, share, nonce); err != nil {
-		return apiError("Error submitting the key", err)
+		return APIError("Error submitting the key", err)
 	}
 
 	if st.Complete {
 		removeRootNonce(c)
 	} else if expectsToken {
-		c.complain("", "One of the keys is wrong, so the server discarded those entered without the starter's -nonce. If yours is wrong, start again with -init.")
+		c.Note("One of the keys is wrong, so the server discarded those entered without the starter's -nonce. If yours is wrong, start again with -init.")
 	}
 	return printRoot(c, st)
 }
 
 // provideAll generates the token in one request.
-func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Client) error {
+func (g *generateRoot) provideAll(ctx context.Context, c *Call, client *api.Client) error {
 	if *g != (generateRoot{allKeys: true}) {
-		return usagef("-all-keys performs every step, so leave out the other flags of generate-root")
+		return Usagef("-all-keys performs every step, so leave out the other flags of generate-root")
 	}
 
-	alsoNeeds(c, "sys/generate-root/attempt", "create", "update", "sudo")
+	AlsoNeeds(c, "sys/generate-root/attempt", "create", "update", "sudo")
 	st, err := client.Sys().GenerateRootStatusWithContext(ctx)
 	if err != nil {
-		return apiError("Error reading the threshold", err)
+		return APIError("Error reading the threshold", err)
 	}
 
 	shares, err := readShares(ctx, c, st.Required)
@@ -211,12 +211,12 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 		return err
 	}
 
-	ctx, release := c.shield(ctx)
+	ctx, release := c.Shield(ctx)
 	defer release()
 
 	keys, err := submitQuorums(ctx, client, shares, st)
 	if err != nil {
-		return apiError("Error submitting the keys", err)
+		return APIError("Error submitting the keys", err)
 	}
 
 	otp, nonce := st.OTP, st.Nonce
@@ -225,23 +225,23 @@ func (g *generateRoot) provideAll(ctx context.Context, c *call, client *api.Clie
 			break
 		}
 		if st, err = client.Sys().GenerateRootUpdateWithContext(ctx, key, nonce); err != nil {
-			c.complain("", "The attempt is still in progress. Enter the keys one by one with -nonce="+nonce+", and decode the token with -otp="+otp)
-			return apiError("Error submitting the keys", err)
+			c.Note("The attempt is still in progress. Enter the keys one by one with -nonce=" + nonce + ", and decode the token with -otp=" + otp)
+			return APIError("Error submitting the keys", err)
 		}
 	}
-	return printDecodedRoot(c.printOnce, st.EncodedToken, otp)
+	return printDecodedRoot(c.PrintOnce, st.EncodedToken, otp)
 }
 
 // submitQuorums tries the candidates among shares until the server accepts one, and returns that. It updates st.
 func submitQuorums(ctx context.Context, client *api.Client, shares []string, st *api.GenerateRootStatusResponse) ([]string, error) {
-	quorums := candidateQuorums(shares, st.Required)
+	quorums := CandidateQuorums(shares, st.Required)
 	if quorums == nil {
 		quorums = [][]string{shares} // the server says what is wrong with them
 	}
 
 	var firstErr error
 	for _, quorum := range quorums {
-		err := requestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": quorum}, st)
+		err := RequestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": quorum}, st)
 		refused, ok := errors.AsType[*api.ResponseError](err)
 		if !ok || refused.StatusCode != http.StatusBadRequest {
 			return quorum, err
@@ -252,56 +252,56 @@ func submitQuorums(ctx context.Context, client *api.Client, shares []string, st 
 }
 
 // readShares reads at least required shares, from a kit or separated by white space. A terminal prompts until there are enough.
-func readShares(ctx context.Context, c *call, required int) (shares []string, err error) {
-	text, err := c.secretArg(ctx, 0, "Unseal Key")
+func readShares(ctx context.Context, c *Call, required int) (shares []string, err error) {
+	text, err := c.SecretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return nil, err
 	}
 
 	var earlier []string
 	shares = strings.Fields(text)
-	if isKit(text) {
-		shares, err = kitShares(text, "that you gave")
+	if IsKit(text) {
+		shares, err = KitShares(text, "that you gave")
 		if err != nil {
 			return nil, err
 		}
-		keys, _ := parseKitKeys(text)
-		earlier = keys.earlierShares // a rerun of "operator setup" may have appended the cluster's first shares
+		keys, _ := ParseKitKeys(text)
+		earlier = keys.EarlierShares // a rerun of "operator setup" may have appended the cluster's first shares
 	}
 
 	for len(shares) < required {
-		text, err := c.secretInput(ctx, "Unseal Key")
+		text, err := c.SecretInput(ctx, "Unseal Key")
 		if err != nil {
-			return nil, usagef("Got %d of the %d required keys. %w", len(shares), required, err)
+			return nil, Usagef("Got %d of the %d required keys. %w", len(shares), required, err)
 		}
 		shares = append(shares, strings.Fields(text)...)
 	}
 	return append(earlier, shares...), nil
 }
 
-func printRoot(c *call, st *api.GenerateRootStatusResponse) error {
-	show := c.print
+func printRoot(c *Call, st *api.GenerateRootStatusResponse) error {
+	show := c.Print
 	if st.Complete {
-		show = c.printOnce
+		show = c.PrintOnce
 	}
 
 	return show(st, func() string {
-		rows := []string{row("Nonce", st.Nonce), row("Started", st.Started), row("Progress", progress(st.Progress, st.Required)), row("Complete", st.Complete)}
+		rows := []string{Row("Nonce", st.Nonce), Row("Started", st.Started), Row("Progress", progress(st.Progress, st.Required)), Row("Complete", st.Complete)}
 		if st.PGPFingerprint != "" {
-			rows = append(rows, row("PGP Fingerprint", st.PGPFingerprint))
+			rows = append(rows, Row("PGP Fingerprint", st.PGPFingerprint))
 		}
 		switch {
 		case st.EncodedToken != "":
-			rows = append(rows, row("Encoded Token", st.EncodedToken))
+			rows = append(rows, Row("Encoded Token", st.EncodedToken))
 		case st.EncodedRootToken != "":
-			rows = append(rows, row("Encoded Root Token", st.EncodedRootToken))
+			rows = append(rows, Row("Encoded Root Token", st.EncodedRootToken))
 		}
 		if st.OTP != "" {
-			rows = append(rows, row("OTP", st.OTP))
+			rows = append(rows, Row("OTP", st.OTP))
 		}
 		if st.OTPLength != 0 {
-			rows = append(rows, row("OTP Length", st.OTPLength))
+			rows = append(rows, Row("OTP Length", st.OTPLength))
 		}
-		return columns(rows)
+		return Columns(rows)
 	})
 }

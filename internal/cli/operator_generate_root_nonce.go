@@ -19,14 +19,14 @@ const (
 	publicNonceSuffix = "-000000000000"
 )
 
-func saveRootNonce(c *call, nonce string) {
-	if home, err := c.homeDir(); err == nil {
+func saveRootNonce(c *Call, nonce string) {
+	if home, err := c.HomeDir(); err == nil {
 		_ = atomicfile.Write(filepath.Join(home, rootNonceFile), []byte(nonce), 0o600)
 	}
 }
 
-func savedRootNonce(c *call) string {
-	home, err := c.homeDir()
+func savedRootNonce(c *Call) string {
+	home, err := c.HomeDir()
 	if err != nil {
 		return ""
 	}
@@ -39,8 +39,8 @@ func savedRootNonce(c *call) string {
 	return string(nonce)
 }
 
-func removeRootNonce(c *call) {
-	if home, err := c.homeDir(); err == nil {
+func removeRootNonce(c *Call) {
+	if home, err := c.HomeDir(); err == nil {
 		_ = os.Remove(filepath.Join(home, rootNonceFile))
 	}
 }
@@ -52,13 +52,13 @@ func chooseRootNonce(shown, saved string) (string, error) {
 
 	switch {
 	case shown == "" && saved == "":
-		return "", usagef(advice, "several attempts are in progress")
+		return "", Usagef(advice, "several attempts are in progress")
 	case shown == "":
 		return saved, nil
 	case !isPublic || saved == "":
 		return shown, nil
 	case !strings.HasPrefix(saved, prefix):
-		return "", usagef(advice, "the attempt in progress is not the one that you started")
+		return "", Usagef(advice, "the attempt in progress is not the one that you started")
 	}
 	return saved, nil
 }

@@ -65,12 +65,12 @@ instructions, and then prompts for the unwrapped key.
 To import from PATH, the command needs a root token for the target cluster, or sudo on
 sys/storage/raft/snapshot-import.`
 
-func importCommand() *command {
-	return &command{
-		name: "import", synopsis: "Import the data of a Vault or OpenBao cluster", activity: "Importing", status: statusEarly,
-		usage: "[options] PATH|-from=ADDRESS|-in-place", max: 1, output: formatted,
-		help: importHelp,
-		setup: func(f *flag.FlagSet) action {
+func ImportCommand() *Command {
+	return &Command{
+		Name: "import", Synopsis: "Import the data of a Vault or OpenBao cluster", Activity: "Importing", Status: StatusEarly,
+		Usage: "[options] PATH|-from=ADDRESS|-in-place", Max: 1, Output: Formatted,
+		Help: importHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			dryRun := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
 			failOnLoss := f.Bool("fail-on-loss", false, "Fail without changing anything if any data would be lost.")
 			identity := f.String("identity", "", "`File` with the age private key that decrypts an export.")
@@ -80,32 +80,32 @@ func importCommand() *command {
 			var inPlace inPlaceOptions
 			inPlace.registerFlags(f)
 
-			send := request(func(ctx context.Context, c *call, client *api.Client) error {
+			send := Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				if inPlace.isSet() {
 					return importInPlace(ctx, c, client, &inPlace, *dryRun, *failOnLoss)
 				}
 
-				fromPath := len(c.args) > 0
+				fromPath := len(c.Args) > 0
 				fromServer := old.address != ""
 				if fromPath == fromServer {
-					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. " +
+					return Usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. " +
 						"-from takes the address of a running server")
 				}
 
 				if fromServer {
 					if *dryRun || *failOnLoss {
-						return usagef("-dry-run and -fail-on-loss do not work with -from: " +
+						return Usagef("-dry-run and -fail-on-loss do not work with -from: " +
 							"to test the import, use a throwaway server as the target")
 					}
 					if *sealConfig != "" {
-						return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
+						return Usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 					}
 
 					report, err := copyFrom(ctx, c, client, &old)
 					if err != nil {
-						return apiError("Error copying from the old server (run the same command again to resume)", err)
+						return APIError("Error copying from the old server (run the same command again to resume)", err)
 					}
-					return c.print(report, func() string { return describeImport(report) })
+					return c.Print(report, func() string { return describeImport(report) })
 				}
 
 				options := url.Values{
@@ -114,9 +114,9 @@ func importCommand() *command {
 					"namespace":    {client.Namespace()},
 				}
 				return importFromFile(ctx, c, client, *identity, *sealConfig, options)
-			}).action()
+			}).Action()
 
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if len(inPlace.configs) > 0 {
 					return dryRunTakeover(ctx, c, &inPlace, *dryRun, *failOnLoss)
 				}
@@ -130,11 +130,11 @@ func importCommand() *command {
 }
 
 // importFromFile imports the snapshot, data directory or export that the argument names.
-func importFromFile(ctx context.Context, c *call, client *api.Client, identity, sealConfig string, fields url.Values) error {
-	ctx, stop := cancelOnHangup(ctx)
+func importFromFile(ctx context.Context, c *Call, client *api.Client, identity, sealConfig string, fields url.Values) error {
+	ctx, stop := CancelOnHangup(ctx)
 	defer stop()
 
-	file, err := openImport(c, c.args[0], identity)
+	file, err := openImport(c, c.Args[0], identity)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func importFromFile(ctx context.Context, c *call, client *api.Client, identity, 
 		maps.Copy(fields, keys)
 	}
 
-	report, err := sendImport(ctx, client, &uploadBody{from: file, progress: c.statusLine.counter("Uploading", 0)}, fields)
+	report, err := sendImport(ctx, client, &UploadBody{From: file, Progress: c.StatusLine.Counter("Uploading", 0)}, fields)
 	if err != nil {
 		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. "+
 			"If they are missing, run this command again.")
@@ -157,13 +157,13 @@ func importFromFile(ctx context.Context, c *call, client *api.Client, identity, 
 }
 
 // printImport prints a report. With -fail-on-loss, a dry run that found losses then fails with the exit code of a real run.
-func printImport(c *call, report *takeover.Report, nextSteps string, failOnLoss bool) error {
-	if err := c.print(report, func() string { return describeImport(report) + nextSteps }); err != nil {
+func printImport(c *Call, report *takeover.Report, nextSteps string, failOnLoss bool) error {
+	if err := c.Print(report, func() string { return describeImport(report) + nextSteps }); err != nil {
 		return err
 	}
 
 	if failOnLoss && report.DryRun && !report.Complete() {
-		return answerf("The import would fail, because -fail-on-loss is set and the report lists losses")
+		return Responsef("The import would fail, because -fail-on-loss is set and the report lists losses")
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func importError(err error, howToCheck string) error {
 	if isResponseLost(err) || errors.Is(err, context.Canceled) {
 		err = fmt.Errorf("%w\n\nThe server did not report the outcome. An import is all or nothing. %s", err, howToCheck)
 	}
-	return apiError("Error importing", err)
+	return APIError("Error importing", err)
 }
 
 // isResponseLost reports whether the server may have received a request, although its response never arrived.
@@ -204,7 +204,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	defer clear(head.Bytes())
 
 	client = client.WithNamespace("") // a form field names the target namespace
-	prepareToStream(client)
+	PrepareToStream(client)
 
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())

@@ -11,10 +11,10 @@ import (
 )
 
 // openDataDir opens Vault's data directory, a tar archive of it, or a vault.db file. It returns nil for anything else.
-func openDataDir(c *call, name string) (*importFile, error) {
+func openDataDir(c *Call, name string) (*importFile, error) {
 	dir, err := readDataDir(name)
 	if err != nil {
-		return nil, usagef("Error reading %s: %w", name, err)
+		return nil, Usagef("Error reading %s: %w", name, err)
 	}
 	if dir == nil {
 		return nil, nil
@@ -22,7 +22,7 @@ func openDataDir(c *call, name string) (*importFile, error) {
 
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. "+
+		return nil, Usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. "+
 			"To copy the current data, use 'vault operator raft snapshot save' and 'vault operator raft snapshot restore'. "+
 			"To import Vault's files anyway, "+
 			"pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
@@ -31,7 +31,7 @@ func openDataDir(c *call, name string) (*importFile, error) {
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
 		dir.Close()
-		return nil, usagef("Error reading %s: %w", name, err)
+		return nil, Usagef("Error reading %s: %w", name, err)
 	}
 
 	for _, warning := range dirWarnings(dir.Info) {

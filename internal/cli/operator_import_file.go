@@ -32,12 +32,12 @@ type importFile struct {
 
 // openImport opens the named file or data directory, or stdin if name is "-". An encrypted input is decrypted with the age keys
 // in the file named by identity.
-func openImport(c *call, name, identity string) (_ *importFile, err error) {
+func openImport(c *Call, name, identity string) (_ *importFile, err error) {
 	f := &importFile{}
 	if name == "-" {
 		buffered := bufio.NewReader(c.Stdin)
 		f.head, _ = buffered.Peek(64)
-		f.ReadSeeker = &oneShotReader{source: buffered}
+		f.ReadSeeker = &OneShotReader{Source: buffered}
 		return f, f.setUpDecryption(identity)
 	}
 
@@ -51,7 +51,7 @@ func openImport(c *call, name, identity string) (_ *importFile, err error) {
 
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, usagef("Error opening the file: %w", err)
+		return nil, Usagef("Error opening the file: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -64,12 +64,12 @@ func openImport(c *call, name, identity string) (_ *importFile, err error) {
 	f.head = make([]byte, 64)
 	n, err := io.ReadFull(file, f.head)
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, usagef("Error reading the file: %w", err)
+		return nil, Usagef("Error reading the file: %w", err)
 	}
 	f.head = f.head[:n]
 
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return nil, usagef("Error reading the file: %w", err)
+		return nil, Usagef("Error reading the file: %w", err)
 	}
 	return f, f.setUpDecryption(identity)
 }
@@ -81,22 +81,22 @@ func (f *importFile) setUpDecryption(identity string) error {
 	isPGPPacket := len(f.head) > 0 && f.head[0]&0x80 != 0 // the high bit is set in the first byte of every OpenPGP packet
 	switch {
 	case isPGPPacket || bytes.HasPrefix(f.head, []byte(pgpArmorHeader)):
-		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
+		return Usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
 	case !isAge:
 		return nil
 	case identity == "":
-		return usagef("The file is encrypted with age: pass the private key with -identity=FILE")
+		return Usagef("The file is encrypted with age: pass the private key with -identity=FILE")
 	}
 
 	identityFile, err := os.Open(identity)
 	if err != nil {
-		return usagef("Error opening the private key: %w", err)
+		return Usagef("Error opening the private key: %w", err)
 	}
 	defer identityFile.Close()
 
 	f.identities, err = age.ParseIdentities(identityFile)
 	if err != nil {
-		return usagef("Error reading the private key: %s does not contain an age key", identity)
+		return Usagef("Error reading the private key: %s does not contain an age key", identity)
 	}
 
 	f.ReadSeeker = &ageReader{source: f.ReadSeeker, identities: f.identities, armored: armored}
@@ -154,9 +154,9 @@ func (d *ageReader) Seek(int64, int) (int64, error) {
 	plaintext, err := age.Decrypt(ciphertext, d.identities...)
 	if err != nil {
 		if strings.Contains(err.Error(), "no identity matched") {
-			return 0, usagef("The private key cannot decrypt the file: the file was encrypted for a different key")
+			return 0, Usagef("The private key cannot decrypt the file: the file was encrypted for a different key")
 		}
-		return 0, usagef("Error decrypting the file: %w", err)
+		return 0, Usagef("Error decrypting the file: %w", err)
 	}
 
 	d.plaintext = plaintext

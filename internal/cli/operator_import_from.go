@@ -23,7 +23,7 @@ import (
 type oldServer struct {
 	address, namespace, caFile string
 	once                       bool
-	interval                   ttl
+	interval                   TTL
 }
 
 func (o *oldServer) registerFlags(f *flag.FlagSet) {
@@ -37,8 +37,8 @@ func (o *oldServer) registerFlags(f *flag.FlagSet) {
 
 // client returns a client for the old server, without a token. It has only that server's settings.
 func (o *oldServer) client(sys IO) (*api.Client, error) {
-	env := func(name string) string { return sys.env(oldServerVariable(name)) }
-	newConfig, newClient := clientConstructors(!o.isExported(sys))
+	env := func(name string) string { return sys.Env(oldServerVariable(name)) }
+	newConfig, newClient := ClientConstructors(!o.isExported(sys))
 	config := newConfig()
 	config.Address = o.address
 	config.AgentAddress = ""
@@ -49,7 +49,7 @@ func (o *oldServer) client(sys IO) (*api.Client, error) {
 
 	from, err := newClient(config)
 	if err != nil {
-		return nil, usagef("Error creating the client for the old server: %w", mirror.OldServerError{Err: err})
+		return nil, Usagef("Error creating the client for the old server: %w", mirror.OldServerError{Err: err})
 	}
 	if err := addOldServerHeaders(from, env(api.EnvVaultHeaders)); err != nil {
 		return nil, err
@@ -66,14 +66,14 @@ func (o *oldServer) client(sys IO) (*api.Client, error) {
 
 func (o *oldServer) configureTransport(config *api.Config, env func(name string) string) error {
 	transport := config.HttpClient.Transport.(*http.Transport)
-	tls := readServerVariables(env).tls
+	tls := ReadServerVariables(env).TLS
 	if o.caFile != "" {
 		tls.CACert = o.caFile
 		tls.Insecure = false
 		transport.TLSClientConfig.InsecureSkipVerify = false
 	}
 	if err := trust.ConfigureTLS(config, tls); err != nil {
-		return usagef("Error setting up TLS for the old server: %w", err)
+		return Usagef("Error setting up TLS for the old server: %w", err)
 	}
 
 	proxy := cmp.Or(env(api.EnvVaultProxyAddr), env(api.EnvHTTPProxy))
@@ -83,7 +83,7 @@ func (o *oldServer) configureTransport(config *api.Config, env func(name string)
 
 	address, err := url.Parse(proxy)
 	if err != nil || address.Host == "" { // err may quote a password
-		return usagef("The old server's proxy is invalid: set VAULT_FROM_PROXY_ADDR to a URL such as http://proxy:3128")
+		return Usagef("The old server's proxy is invalid: set VAULT_FROM_PROXY_ADDR to a URL such as http://proxy:3128")
 	}
 	transport.Proxy = http.ProxyURL(address)
 	return nil
@@ -96,13 +96,13 @@ func addOldServerHeaders(from *api.Client, text string) error {
 
 	var added map[string]string
 	if err := json.Unmarshal([]byte(text), &added); err != nil { // err may quote a credential
-		return usagef(`VAULT_FROM_HEADERS is invalid: set it to a JSON object of strings, such as {"X-Gateway":"key"}`)
+		return Usagef(`VAULT_FROM_HEADERS is invalid: set it to a JSON object of strings, such as {"X-Gateway":"key"}`)
 	}
 
 	headers := from.Headers()
 	for name, value := range added {
 		if strings.HasPrefix(http.CanonicalHeaderKey(name), "X-Vault-") {
-			return usagef("Header %q is reserved: remove it from VAULT_FROM_HEADERS", name)
+			return Usagef("Header %q is reserved: remove it from VAULT_FROM_HEADERS", name)
 		}
 		headers.Set(name, value)
 	}
@@ -111,20 +111,20 @@ func addOldServerHeaders(from *api.Client, text string) error {
 }
 
 // copyFrom copies the old server's data to the new server. Unless -once is set, it then syncs changes until ctx is canceled.
-func copyFrom(ctx context.Context, c *call, to *api.Client, o *oldServer) (*takeover.Report, error) {
+func copyFrom(ctx context.Context, c *Call, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	from, err := o.client(c.IO)
 	if err != nil {
 		return nil, err
 	}
 
-	token := c.env("VAULT_FROM_TOKEN")
+	token := c.Env("VAULT_FROM_TOKEN")
 	if token == "" {
-		token, err = c.secretInput(ctx, "Token of the old server")
+		token, err = c.SecretInput(ctx, "Token of the old server")
 		if err != nil {
 			return nil, err
 		}
 	}
-	c.authenticated = false // a denial may come from the old server
+	c.Authenticated = false // a denial may come from the old server
 	from.SetToken(strings.TrimSpace(token))
 
 	warnOfSeparateVariables(c, o)
@@ -140,7 +140,7 @@ func copyFrom(ctx context.Context, c *call, to *api.Client, o *oldServer) (*take
 			"To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
 	}
 
-	status, err := fetchStatus(ctx, from.WithNamespace("")) // after an error, assume Vault, which keeps more versions of a secret
+	status, err := FetchStatus(ctx, from.WithNamespace("")) // after an error, assume Vault, which keeps more versions of a secret
 	m := mirror.New(mirror.Config{
 		From:           from,
 		To:             to,

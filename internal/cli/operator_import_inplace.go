@@ -13,8 +13,8 @@ import (
 // inPlaceOptions are the flags of `operator import -in-place`.
 type inPlaceOptions struct {
 	enabled   bool
-	lostNodes list
-	configs   list
+	lostNodes List
+	configs   List
 }
 
 func (o *inPlaceOptions) registerFlags(f *flag.FlagSet) {
@@ -26,25 +26,25 @@ func (o *inPlaceOptions) registerFlags(f *flag.FlagSet) {
 func (o *inPlaceOptions) isSet() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
-func importInPlace(ctx context.Context, c *call, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
+func importInPlace(ctx context.Context, c *Call, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
 	switch {
 	case !o.enabled:
-		return usagef("-lost-node needs -in-place")
-	case len(c.args) > 0 || c.given("from", "identity", "seal-config"):
-		return usagef("-in-place reads the server's own storage directory: leave out PATH, -from, -identity and -seal-config. " +
+		return Usagef("-lost-node needs -in-place")
+	case len(c.Args) > 0 || c.Given("from", "identity", "seal-config"):
+		return Usagef("-in-place reads the server's own storage directory: leave out PATH, -from, -identity and -seal-config. " +
 			"To test a snapshot, pass -dry-run and -config")
 	case client.Namespace() != "":
-		return usagef("-in-place imports a whole cluster: leave -namespace and VAULT_NAMESPACE empty")
-	case c.options.curl || c.options.policy:
-		return usagef("-in-place does not support -output-curl-string or -output-policy")
+		return Usagef("-in-place imports a whole cluster: leave -namespace and VAULT_NAMESPACE empty")
+	case c.Options.Curl || c.Options.Policy:
+		return Usagef("-in-place does not support -output-curl-string or -output-policy")
 	}
 
-	status, err := fetchStatus(ctx, client)
+	status, err := FetchStatus(ctx, client)
 	if err != nil {
-		return apiError("Error checking seal status", err)
+		return APIError("Error checking seal status", err)
 	}
 	if status.Strongroom == "" {
-		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
+		return Usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 
 	var keys []string
@@ -71,18 +71,18 @@ func importInPlace(ctx context.Context, c *call, client *api.Client, o *inPlaceO
 }
 
 // dryRunTakeover tests an in-place import in this process, with the data at the argument's path.
-func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, failOnLoss bool) error {
-	hasPath := len(c.args) > 0 && c.args[0] != "-"
-	hasOtherFlags := c.given("from", "identity", "seal-config", "lost-node", "namespace", "ns")
+func dryRunTakeover(ctx context.Context, c *Call, o *inPlaceOptions, dryRun, failOnLoss bool) error {
+	hasPath := len(c.Args) > 0 && c.Args[0] != "-"
+	hasOtherFlags := c.Given("from", "identity", "seal-config", "lost-node", "namespace", "ns")
 	if !o.enabled || !dryRun || !hasPath || hasOtherFlags {
-		return usagef("-config needs -in-place, -dry-run and the PATH of a snapshot or data directory. " +
+		return Usagef("-config needs -in-place, -dry-run and the PATH of a snapshot or data directory. " +
 			"Leave out -from, -identity, -seal-config, -lost-node and -namespace")
 	}
 
-	ctx, stop := cancelOnHangup(ctx)
+	ctx, stop := CancelOnHangup(ctx)
 	defer stop()
 
-	file, err := openImport(c, c.args[0], "")
+	file, err := openImport(c, c.Args[0], "")
 	if err != nil {
 		return err
 	}
@@ -92,12 +92,12 @@ func dryRunTakeover(ctx context.Context, c *call, o *inPlaceOptions, dryRun, fai
 		return readVaultKeys(ctx, c, recovery, threshold)
 	})
 	if err != nil {
-		return apiError("The takeover would fail", err)
+		return APIError("The takeover would fail", err)
 	}
 	return printImport(c, report, "", failOnLoss)
 }
 
-func readVaultKeys(ctx context.Context, c *call, recovery bool, threshold int) ([]string, error) {
+func readVaultKeys(ctx context.Context, c *Call, recovery bool, threshold int) ([]string, error) {
 	label := "Unseal Key"
 	if recovery {
 		label = "Recovery Key"
@@ -127,7 +127,7 @@ func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (
 	return imported.Data, nil
 }
 
-func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
+func inPlaceNextSteps(report *takeover.Report, status *SealStatus) string {
 	if report.DryRun {
 		return ""
 	}

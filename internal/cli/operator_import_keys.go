@@ -13,20 +13,20 @@ import (
 
 // collectKeyFields returns the form fields that the server needs to decrypt file. They contain the unseal keys, or the key
 // that the auto seal protects.
-func collectKeyFields(ctx context.Context, c *call, file *importFile, sealConfig string) (url.Values, error) {
+func collectKeyFields(ctx context.Context, c *Call, file *importFile, sealConfig string) (url.Values, error) {
 	if isStdin := file.closer == nil; isStdin {
-		return nil, usagef("The data on stdin is not an export. " +
+		return nil, Usagef("The data on stdin is not an export. " +
 			"To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}
 
 	sealing, err := file.readSealInfo()
 	if err != nil {
-		return nil, usagef("Error reading the snapshot: %w", err)
+		return nil, Usagef("Error reading the snapshot: %w", err)
 	}
 
 	if sealing.Shamir() {
 		if sealConfig != "" {
-			return nil, usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys",
+			return nil, Usagef("This data does not use an auto seal: leave out -seal-config, and give %d of the old cluster's unseal keys",
 				sealing.Threshold)
 		}
 		keys, err := readOldShares(ctx, c, "Unseal Key", sealing.Threshold)
@@ -43,7 +43,7 @@ func collectKeyFields(ctx context.Context, c *call, file *importFile, sealConfig
 
 // unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal that is configured in the file named by
 // sealConfig. If sealConfig is empty or the seal is not supported, it asks the user for the plaintext.
-func unwrapOldSealKey(ctx context.Context, c *call, sealConfig string, root vaultstorage.WrappedValue) ([]byte, error) {
+func unwrapOldSealKey(ctx context.Context, c *Call, sealConfig string, root vaultstorage.WrappedValue) ([]byte, error) {
 	if sealConfig == "" {
 		return readUnwrappedKey(ctx, c, root)
 	}
@@ -53,44 +53,44 @@ func unwrapOldSealKey(ctx context.Context, c *call, sealConfig string, root vaul
 	case err == errors.ErrUnsupported:
 		return readUnwrappedKey(ctx, c, root)
 	case err != nil:
-		return nil, usagef("Error opening the old cluster's %s seal: %w", root.SealType, err)
+		return nil, Usagef("Error opening the old cluster's %s seal: %w", root.SealType, err)
 	}
 	return key, nil
 }
 
 // readOldShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
-func readOldShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
+func readOldShares(ctx context.Context, c *Call, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
-		text, err := c.pipedSecret(ctx, label)
+		text, err := c.PipedSecret(ctx, label)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil {
-			return nil, usagef("Cannot read the old cluster's keys from stdin. " +
+			return nil, Usagef("Cannot read the old cluster's keys from stdin. " +
 				"Pipe them in, one per line, or run the command in a terminal")
 		}
-		return parsePipedKeys(text)
+		return ParsePiped(text)
 	}
-	return promptShares(ctx, c, "Old cluster's "+label+" %d of %d", threshold)
+	return Prompt(ctx, c, "Old cluster's "+label+" %d of %d", threshold)
 }
 
 // readUnwrappedKey reads and checks the plaintext of root.Sealed. unwrapHelp tells the user how to get that plaintext.
-func readUnwrappedKey(ctx context.Context, c *call, root vaultstorage.WrappedValue) ([]byte, error) {
+func readUnwrappedKey(ctx context.Context, c *Call, root vaultstorage.WrappedValue) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {
-		return nil, usagef("%s", help)
+		return nil, Usagef("%s", help)
 	}
 
-	interactive := c.ReadPassword != nil && !c.options.nonInteractive
+	interactive := c.ReadPassword != nil && !c.Options.NonInteractive
 	if interactive {
 		fmt.Fprintf(c.Stderr, "%s\n\n", help)
 	}
-	text, err := c.secretInput(ctx, "Unwrapped Key")
+	text, err := c.SecretInput(ctx, "Unwrapped Key")
 	if err != nil {
 		if interactive {
 			return nil, err
 		}
-		return nil, usagef("%s", help)
+		return nil, Usagef("%s", help)
 	}
 
 	key := decodeAnyBase64(text)
@@ -102,9 +102,9 @@ func readUnwrappedKey(ctx context.Context, c *call, root vaultstorage.WrappedVal
 	const wrongKey = "That is not the unwrapped key for this data. " +
 		"Recovery keys and unseal keys cannot decrypt data that an auto seal protects."
 	if interactive {
-		return nil, usagef("%s", wrongKey)
+		return nil, Usagef("%s", wrongKey)
 	}
-	return nil, usagef("%s\n\n%s", wrongKey, help)
+	return nil, Usagef("%s\n\n%s", wrongKey, help)
 }
 
 // decodeAnyBase64 decodes standard or URL-safe base64, with or without padding and line breaks. It returns nil for invalid input.

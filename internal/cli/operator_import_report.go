@@ -21,11 +21,11 @@ func describeImport(r *takeover.Report) string {
 		parts = append(parts, "Read this first. These losses affect security:\n"+takeover.FormatLossList(dangerous, len(dangerous), 0))
 	}
 
-	rows := []string{row("Path", "Type", "Records")}
+	rows := []string{Row("Path", "Type", "Records")}
 	for _, m := range r.Mounts {
-		rows = append(rows, row(m.Path, m.Type, m.Records))
+		rows = append(rows, Row(m.Path, m.Type, m.Records))
 	}
-	parts = append(parts, table(rows))
+	parts = append(parts, Table(rows))
 
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {

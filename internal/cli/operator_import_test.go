@@ -18,12 +18,12 @@ func TestDryRunExitsAsTheImportWould(t *testing.T) {
 			flag, lost string
 			code       int
 		}{{"-fail-on-loss", loss, 2}, {"-fail-on-loss", "", 0}, {"-fail-on-loss=false", loss, 0}} {
-			report := ok(`{"data":{"dry_run":true,"lost":[` + c.lost + `]}}`)
-			term := newTerminal(t, serve(t, map[string]answer{
-				"GET sys/seal-status": ok(`{"strongroom_version":"1"}`), "POST sys/storage/raft/snapshot-import": report, "POST sys/storage/import-in-place": report,
+			report := OK(`{"data":{"dry_run":true,"lost":[` + c.lost + `]}}`)
+			term := NewTerminal(t, Serve(t, map[string]Response{
+				"GET sys/seal-status": OK(`{"strongroom_version":"1"}`), "POST sys/storage/raft/snapshot-import": report, "POST sys/storage/import-in-place": report,
 			}))
-			term.stdin = "{}"
-			if got := term.run("operator", "import", "-dry-run", c.flag, source); got.code != c.code || !strings.Contains(got.stdout, "This was a dry run") {
+			term.Stdin = "{}"
+			if got := term.Run("operator", "import", "-dry-run", c.flag, source); got.Code != c.code || !strings.Contains(got.Stdout, "This was a dry run") {
 				t.Errorf("%s %+v: %+v", source, c, got)
 			}
 		}
@@ -34,35 +34,35 @@ func TestDryRunExitsAsTheImportWould(t *testing.T) {
 func TestCopyKeepsTheVersionsThatTheOldServerKeeps(t *testing.T) {
 	const denied = `{"sealed":false}` // a Vault whose configuration the token cannot read
 	for status, want := range map[string]string{`{}`: `{"max_versions":8}`, `{"strongroom_version":"1"}`: `{"max_versions":2}`, denied: `{"max_versions":3}`} {
-		mounts := ok(`{"data":{"apps/":{"type":"kv","config":{},"options":{"version":"2"}}}}`)
-		config := ok(`{"data":{"max_versions":8},"help":"    max_versions (int)"}`)
+		mounts := OK(`{"data":{"apps/":{"type":"kv","config":{},"options":{"version":"2"}}}}`)
+		config := OK(`{"data":{"max_versions":8},"help":"    max_versions (int)"}`)
 		oldConfig := config
 		if status == denied {
-			oldConfig = answer{status: 403, body: `{"errors":["permission denied"]}`}
+			oldConfig = Response{Status: 403, Body: `{"errors":["permission denied"]}`}
 		}
-		from := serve(t, map[string]answer{
-			"GET sys/seal-status": ok(status), "GET auth/token/lookup-self": ok(`{"data":{}}`), "GET sys/mounts": mounts,
-			"GET apps/config": oldConfig, "GET apps/metadata": ok(`{"data":{"keys":["db"]}}`),
-			"GET apps/metadata/db": ok(`{"data":{"max_versions":2,"versions":{"1":{},"2":{},"3":{}}}}`),
+		from := Serve(t, map[string]Response{
+			"GET sys/seal-status": OK(status), "GET auth/token/lookup-self": OK(`{"data":{}}`), "GET sys/mounts": mounts,
+			"GET apps/config": oldConfig, "GET apps/metadata": OK(`{"data":{"keys":["db"]}}`),
+			"GET apps/metadata/db": OK(`{"data":{"max_versions":2,"versions":{"1":{},"2":{},"3":{}}}}`),
 		})
-		to := serve(t, map[string]answer{
-			"GET sys/mounts": mounts, "PUT sys/mounts/apps/tune": noContent, "GET apps/config": config, "PUT apps/config": noContent, "PUT apps/metadata/db": noContent,
+		to := Serve(t, map[string]Response{
+			"GET sys/mounts": mounts, "PUT sys/mounts/apps/tune": NoContent, "GET apps/config": config, "PUT apps/config": NoContent, "PUT apps/metadata/db": NoContent,
 		})
-		term := newTerminal(t, to)
-		term.env["VAULT_FROM_TOKEN"] = "old"
-		got := term.run("operator", "import", "-once", "-from="+from.url)
-		if sent := strings.Join(to.lines(), "\n"); !strings.Contains(sent, "PUT apps/metadata/db "+want) {
+		term := NewTerminal(t, to)
+		term.Env["VAULT_FROM_TOKEN"] = "old"
+		got := term.Run("operator", "import", "-once", "-from="+from.URL)
+		if sent := strings.Join(to.Lines(), "\n"); !strings.Contains(sent, "PUT apps/metadata/db "+want) {
 			t.Errorf("from %s: %+v, sent:\n%s", status, got, sent)
 		}
 	}
 }
 
 func TestImportResponseWithoutReport(t *testing.T) {
-	term := newTerminal(t, serve(t, map[string]answer{
-		"GET sys/seal-status": ok(`{"strongroom_version":"1"}`), "POST sys/storage/raft/snapshot-import": ok(`{}`),
+	term := NewTerminal(t, Serve(t, map[string]Response{
+		"GET sys/seal-status": OK(`{"strongroom_version":"1"}`), "POST sys/storage/raft/snapshot-import": OK(`{}`),
 	}))
-	term.stdin = "{}"
-	if got := term.run("operator", "import", "-"); got.code == 0 || !strings.Contains(got.stderr, "has no report") {
+	term.Stdin = "{}"
+	if got := term.Run("operator", "import", "-"); got.Code == 0 || !strings.Contains(got.Stderr, "has no report") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -72,7 +72,7 @@ func TestOpenImportClosesRejectedFile(t *testing.T) {
 	if err := os.WriteFile(name, []byte(pgpArmorHeader), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openImport(new(call), name, ""); err == nil {
+	if _, err := openImport(new(Call), name, ""); err == nil {
 		t.Fatal("a PGP file is accepted")
 	}
 
@@ -85,19 +85,19 @@ func TestOpenImportClosesRejectedFile(t *testing.T) {
 }
 
 func TestCopyKeepsTheServersCredentialsApart(t *testing.T) {
-	from, to := serveLookups(t), serveLookups(t)
-	l := newLaptop(t).with("VAULT_ADDR="+to.url, "VAULT_TOKEN=of-new", "VAULT_FROM_TOKEN=of-old")
+	from, to := ServeLookups(t), ServeLookups(t)
+	l := NewLaptop(t).With("VAULT_ADDR="+to.URL, "VAULT_TOKEN=of-new", "VAULT_FROM_TOKEN=of-old")
 
-	for name, value := range map[string]string{"VAULT_AGENT_ADDR": to.url, "VAULT_WRAP_TTL": "1m"} {
+	for name, value := range map[string]string{"VAULT_AGENT_ADDR": to.URL, "VAULT_WRAP_TTL": "1m"} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
-			before := len(from.lines())
-			l.run("operator", "import", "-once", "-from="+from.url)
+			before := len(from.Lines())
+			l.Run("operator", "import", "-once", "-from="+from.URL)
 
-			if len(from.lines()) == before {
-				t.Fatalf("the old server got no request, and the new one got %v", to.last().header)
+			if len(from.Lines()) == before {
+				t.Fatalf("the old server got no request, and the new one got %v", to.Last().Header)
 			}
-			if h := from.last().header; h.Get("X-Vault-Wrap-TTL") != "" {
+			if h := from.Last().Header; h.Get("X-Vault-Wrap-TTL") != "" {
 				t.Errorf("the old server got %v", h)
 			}
 		})
@@ -111,5 +111,5 @@ func TestCopyKeepsTheServersCredentialsApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	ca := filepath.Join(dir, "tls.crt")
-	l.expect(2, "operator import -once -from="+impostor.URL+" -from-ca-cert="+ca, "failed to verify certificate")
+	l.Expect(2, "operator import -once -from="+impostor.URL+" -from-ca-cert="+ca, "failed to verify certificate")
 }

@@ -14,47 +14,47 @@ func oldServerVariable(name string) string { return strings.Replace(name, "VAULT
 
 // isExported reports whether the ordinary variables describe the old server, as when -context selects the new one.
 func (o *oldServer) isExported(sys IO) bool {
-	saved := savedContext{contextServer: contextServer{Address: o.address}}
-	return baseURL(sys.env(api.EnvVaultAddress)) != "" && sys.addressOverride(saved) == ""
+	saved := SavedContext{ContextServer: ContextServer{Address: o.address}}
+	return BaseURL(sys.Env(api.EnvVaultAddress)) != "" && sys.AddressOverride(saved) == ""
 }
 
 // dropOldServerVariables keeps the old server's variables from the new one, if VAULT_ADDR names the old and -address the new.
 // The token and the namespace stay, because the old server has its own, and no flag passes a token. So does the CA, which is public.
-func dropOldServerVariables(c *call, old *oldServer) error {
-	o := c.options
-	namesAnotherServer := contextServer{Address: old.address}.differsFrom(cmp.Or(o.agentAddress, o.address))
-	usesContext := o.context != "" && o.context != noContext // which drops all variables
+func dropOldServerVariables(c *Call, old *oldServer) error {
+	o := c.Options
+	namesAnotherServer := ContextServer{Address: old.address}.DiffersFrom(cmp.Or(o.AgentAddress, o.Address))
+	usesContext := o.Context != "" && o.Context != NoContext // which drops all variables
 	if !old.isExported(c.IO) || !namesAnotherServer || usesContext {
 		return nil
 	}
 
-	kept := o.serverOptions
-	c.dropServerVariables()
-	o.namespace = kept.namespace
-	o.tls.CACert = kept.tls.CACert
-	o.tls.CACertBytes = kept.tls.CACertBytes
-	o.tls.CAPath = kept.tls.CAPath
+	kept := o.ServerOptions
+	c.DropServerVariables()
+	o.Namespace = kept.Namespace
+	o.TLS.CACert = kept.TLS.CACert
+	o.TLS.CACertBytes = kept.TLS.CACertBytes
+	o.TLS.CAPath = kept.TLS.CAPath
 
-	selection, err := c.selectContext()
+	selection, err := c.SelectContext()
 	if err != nil {
 		return err
 	}
-	selection.ignoresVariables = true
-	selection.keepsToken = true
+	selection.IgnoresVariables = true
+	selection.KeepsToken = true
 	return nil
 }
 
 // warnOfSeparateVariables runs before the first request, because a server may well be reachable without its proxy.
-func warnOfSeparateVariables(c *call, old *oldServer) {
+func warnOfSeparateVariables(c *Call, old *oldServer) {
 	if old.isExported(c.IO) {
 		warnOfDroppedVariables(c)
 		return
 	}
 
-	own := cmp.Or(c.env(oldServerVariable(api.EnvVaultProxyAddr)), c.env(oldServerVariable(api.EnvHTTPProxy)))
+	own := cmp.Or(c.Env(oldServerVariable(api.EnvVaultProxyAddr)), c.Env(oldServerVariable(api.EnvHTTPProxy)))
 	switch {
 	case own != "":
-	case c.env(api.EnvVaultProxyAddr) != "":
+	case c.Env(api.EnvVaultProxyAddr) != "":
 		old.warnOfUnusedVariables(c.IO, api.EnvVaultProxyAddr)
 	default:
 		old.warnOfUnusedVariables(c.IO, api.EnvHTTPProxy)
@@ -62,17 +62,17 @@ func warnOfSeparateVariables(c *call, old *oldServer) {
 }
 
 // warnOfDroppedVariables names the old server's variables that the new one does not use, except for the CA.
-func warnOfDroppedVariables(c *call) {
+func warnOfDroppedVariables(c *Call) {
 	var dropped []string
-	for _, name := range append(connectionVariables(), api.EnvVaultMFA) {
+	for _, name := range append(ConnectionVariables(), api.EnvVaultMFA) {
 		isCA := name == api.EnvVaultCACert || name == api.EnvVaultCACertBytes || name == api.EnvVaultCAPath
-		if c.env(name) != "" && !isCA {
+		if c.Env(name) != "" && !isCA {
 			dropped = append(dropped, name)
 		}
 	}
 
-	if len(dropped) > 0 && c.options.selection.ignoresVariables {
-		c.complain(ansiYellow, "WARNING! VAULT_ADDR names the old server, so the new one does not use "+strings.Join(dropped, ", ")+
+	if len(dropped) > 0 && c.Options.Selection.IgnoresVariables {
+		c.Warn("WARNING! VAULT_ADDR names the old server, so the new one does not use " + strings.Join(dropped, ", ") +
 			". To change that, set VAULT_ADDR to the new server's address.")
 	}
 }
@@ -95,8 +95,8 @@ func (o *oldServer) warnOfUnusedVariables(sys IO, names ...string) {
 	}
 
 	for _, name := range names {
-		if own := oldServerVariable(name); sys.env(name) != "" && sys.env(own) == "" {
-			sys.complain(ansiYellow, "WARNING! "+name+" does not apply to the old server. If that server needs it, set "+own+".")
+		if own := oldServerVariable(name); sys.Env(name) != "" && sys.Env(own) == "" {
+			sys.Warn("WARNING! " + name + " does not apply to the old server. If that server needs it, set " + own + ".")
 		}
 	}
 }

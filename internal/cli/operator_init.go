@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func operatorInitCommand() *command {
-	return &command{
-		name: "init", synopsis: "Set up a new cluster and print its keys",
-		usage: "[options]", output: formatted,
-		help: `
+func operatorInitCommand() *Command {
+	return &Command{
+		Name: "init", Synopsis: "Set up a new cluster and print its keys",
+		Usage: "[options]", Output: Formatted,
+		Help: `
 Initializes a new server, and prints its unseal keys and its first root token. The keys and the token are shown
 only once. Give each key to a different person. -key-threshold sets how many of the keys are needed to unseal the
 server.
@@ -22,9 +22,9 @@ server.
     $ {cmd} -key-shares=5 -key-threshold=3
 
 -status changes nothing. It exits with 0 if the server is initialized, 2 if it is not, and 1 on an error.`,
-		setup: func(f *flag.FlagSet) action {
-			var request initRequest
-			var keys, recoveryKeys list
+		Setup: func(f *flag.FlagSet) Action {
+			var request InitRequest
+			var keys, recoveryKeys List
 			var status bool
 			f.IntVar(&request.SecretShares, "key-shares", 5, "Number of unseal keys to generate. The short form is -n.")
 			f.IntVar(&request.SecretShares, "n", 5, "")
@@ -39,10 +39,10 @@ server.
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
 			const noConsul = "Consul discovery is not supported. Set the server's address with -address"
-			refuseBool(f, "consul-auto", noConsul)
-			refuseString(f, "consul-service", noConsul)
-			return func(ctx context.Context, c *call) error {
-				client, err := c.client()
+			RefuseBool(f, "consul-auto", noConsul)
+			RefuseString(f, "consul-service", noConsul)
+			return func(ctx context.Context, c *Call) error {
+				client, err := c.Client()
 				if err != nil {
 					return err
 				}
@@ -52,14 +52,14 @@ server.
 				if err := fitToSeal(ctx, c, client, &request); err != nil {
 					return err
 				}
-				if request.PGPKeys, err = pgpKeys(keys); err != nil {
+				if request.PGPKeys, err = PGPKeys(keys); err != nil {
 					return err
 				}
-				if request.RecoveryPGPKeys, err = pgpKeys(recoveryKeys); err != nil {
+				if request.RecoveryPGPKeys, err = PGPKeys(recoveryKeys); err != nil {
 					return err
 				}
 				if request.RootTokenPGPKey != "" {
-					if request.RootTokenPGPKey, err = pgpKey(request.RootTokenPGPKey); err != nil {
+					if request.RootTokenPGPKey, err = PgpKey(request.RootTokenPGPKey); err != nil {
 						return err
 					}
 				}
@@ -71,51 +71,51 @@ server.
 
 // fitToSeal leaves in request the shares its kind of seal has. A server that unseals itself has no unseal
 // keys to share, and one that does not has no recovery keys.
-func fitToSeal(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
-	if c.options.curl || c.options.policy {
+func fitToSeal(ctx context.Context, c *Call, client *api.Client, request *InitRequest) error {
+	if c.Options.Curl || c.Options.Policy {
 		request.RecoveryShares, request.RecoveryThreshold = 0, 0
 		return nil
 	}
 	status, err := client.Sys().SealStatusWithContext(ctx)
 	if err != nil {
-		return apiError("Error checking seal status", err)
+		return APIError("Error checking seal status", err)
 	}
 	// Beside other seals, key shares are both kinds of key, and either kind of flag describes them.
-	asUnsealKeys := status.Type == multiSeal && c.given("key-shares", "n", "key-threshold", "t", "pgp-keys") && !c.given("recovery-shares", "recovery-threshold", "recovery-pgp-keys")
+	asUnsealKeys := status.Type == MultiSeal && c.Given("key-shares", "n", "key-threshold", "t", "pgp-keys") && !c.Given("recovery-shares", "recovery-threshold", "recovery-pgp-keys")
 	if status.RecoverySeal && !asUnsealKeys {
-		if !c.given("key-shares", "n") {
+		if !c.Given("key-shares", "n") {
 			request.SecretShares = 0
 		}
-		if !c.given("key-threshold", "t") {
+		if !c.Given("key-threshold", "t") {
 			request.SecretThreshold = 0
 		}
 		return nil
 	}
-	if !c.given("recovery-shares") {
+	if !c.Given("recovery-shares") {
 		request.RecoveryShares = 0
 	}
-	if !c.given("recovery-threshold") {
+	if !c.Given("recovery-threshold") {
 		request.RecoveryThreshold = 0
 	}
 	return nil
 }
 
-func printInitStatus(ctx context.Context, c *call, client *api.Client) error {
+func printInitStatus(ctx context.Context, c *Call, client *api.Client) error {
 	initialized, err := client.Sys().InitStatusWithContext(ctx)
 	if err != nil {
 		return statusError("Error checking initialization status", err)
 	}
-	if !c.isTable() {
-		if err := c.print(map[string]bool{"Initialized": initialized}, nil); err != nil {
+	if !c.IsTable() {
+		if err := c.Print(map[string]bool{"Initialized": initialized}, nil); err != nil {
 			return err
 		}
 	} else if initialized {
-		c.println("Vault is initialized")
+		c.Println("Vault is initialized")
 	} else {
-		c.println("Vault is not initialized")
+		c.Println("Vault is not initialized")
 	}
 	if !initialized {
-		return silent(2)
+		return Silent(2)
 	}
 	return nil
 }
@@ -134,13 +134,13 @@ type initResult struct {
 	KeysAlsoUnseal    bool     `json:"keys_also_unseal,omitempty"`
 }
 
-func initializeServer(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
-	ctx, release := c.shield(ctx)
+func initializeServer(ctx context.Context, c *Call, client *api.Client, request *InitRequest) error {
+	ctx, release := c.Shield(ctx)
 	defer release()
 
-	answer, err := postInit(ctx, client, request)
+	answer, err := PostInit(ctx, client, request)
 	if err != nil {
-		return apiError("Error initializing", err)
+		return APIError("Error initializing", err)
 	}
 	result := initResult{
 		UnsealKeysB64:     nonNil(answer.KeysB64),
@@ -154,7 +154,7 @@ func initializeServer(ctx context.Context, c *call, client *api.Client, request 
 		RootToken:         answer.RootToken,
 		KeysAlsoUnseal:    answer.KeysAlsoUnseal,
 	}
-	return c.printOnce(result, func() string { return result.text() + encryptedNote(request) })
+	return c.PrintOnce(result, func() string { return result.text() + encryptedNote(request) })
 }
 
 func nonNil(texts []string) []string {
@@ -219,7 +219,7 @@ Next, run "vault login".`
 const decryptCommand = "echo VALUE | base64 -d | gpg -dq"
 
 // encryptedNote says which of the printed values must be decrypted before use.
-func encryptedNote(request *initRequest) string {
+func encryptedNote(request *InitRequest) string {
 	var what []string
 	if len(request.PGPKeys)+len(request.RecoveryPGPKeys) > 0 {
 		what = append(what, "the shares")

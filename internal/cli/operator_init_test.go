@@ -17,23 +17,23 @@ shares to run "vault operator generate-root", to rekey, or to change the seals.
 
 Next, run "vault login".
 `
-	server := func(keys string) map[string]answer {
-		return map[string]answer{
-			"GET sys/seal-status": ok(`{"type":"multiseal","sealed":true,"recovery_seal":true}`),
-			"PUT sys/init":        ok(`{` + keys + `,"root_token":"hvs.root","keys_also_unseal":true}`),
+	server := func(keys string) map[string]Response {
+		return map[string]Response{
+			"GET sys/seal-status": OK(`{"type":"multiseal","sealed":true,"recovery_seal":true}`),
+			"PUT sys/init":        OK(`{` + keys + `,"root_token":"hvs.root","keys_also_unseal":true}`),
 		}
 	}
-	runGolden(t, []goldenCase{{
-		args:    []string{"operator", "init", "-key-shares=2", "-key-threshold=2"},
-		answers: server(`"keys":["aa","bb"],"keys_base64":["qg==","uw=="]`),
-		stdout:  "Unseal Key 1: qg==\nUnseal Key 2: uw==\n" + advice,
-		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":2,"secret_threshold":2,"stored_shares":0,"pgp_keys":null,` +
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"operator", "init", "-key-shares=2", "-key-threshold=2"},
+		Responses: server(`"keys":["aa","bb"],"keys_base64":["qg==","uw=="]`),
+		Stdout:    "Unseal Key 1: qg==\nUnseal Key 2: uw==\n" + advice,
+		Sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":2,"secret_threshold":2,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":0,"recovery_threshold":0,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
 	}, {
-		args:    []string{"operator", "init", "-recovery-shares=2", "-recovery-threshold=2"},
-		answers: server(`"recovery_keys":["aa","bb"],"recovery_keys_base64":["qg==","uw=="]`),
-		stdout:  "Recovery Key 1: qg==\nRecovery Key 2: uw==\n" + advice,
-		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":0,"secret_threshold":0,"stored_shares":0,"pgp_keys":null,` +
+		Args:      []string{"operator", "init", "-recovery-shares=2", "-recovery-threshold=2"},
+		Responses: server(`"recovery_keys":["aa","bb"],"recovery_keys_base64":["qg==","uw=="]`),
+		Stdout:    "Recovery Key 1: qg==\nRecovery Key 2: uw==\n" + advice,
+		Sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":0,"secret_threshold":0,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":2,"recovery_threshold":2,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
 	}})
 }

@@ -25,7 +25,7 @@ func (u *interruptingUser) Write(p []byte) (int, error) {
 
 func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 	const public = "theirs" + publicNonceSuffix
-	running := ok(`{"started":true,"required":3,"nonce":"` + public + `"}`)
+	running := OK(`{"started":true,"required":3,"nonce":"` + public + `"}`)
 
 	for _, c := range []struct {
 		args                   string
@@ -40,24 +40,24 @@ func TestKeyForAnAnonymousAttemptCanBeStopped(t *testing.T) {
 		{args: "rekey -nonce=mine k", terminal: true, sends: true},
 		{args: "rekey k", warns: true, sends: true},
 	} {
-		server := serve(t, map[string]answer{
+		server := Serve(t, map[string]Response{
 			"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running,
 			"GET sys/rekey/init": running, "PUT sys/rekey/update": running,
 		})
-		env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": server.url, "VAULT_TOKEN": "expired"}
+		env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": server.URL, "VAULT_TOKEN": "expired"}
 		lookup := func(name string) (string, bool) { return env[name], env[name] != "" }
 
 		ctx, cancel := context.WithCancel(t.Context())
 		user := &interruptingUser{interrupt: cancel}
 		sys := IO{Stdout: io.Discard, Stderr: user, ErrIsTerminal: c.terminal, LookupEnv: lookup}
-		code := Run(ctx, strings.Fields("vault operator "+c.args), sys, Commands(Build{}), nil)
+		code := Run(ctx, strings.Fields("vault operator "+c.args), sys, NewTable(Build{}), nil)
 		cancel()
 
 		warned := strings.Contains(user.seen.String(), "-nonce")
-		sent := strings.Contains(strings.Join(server.lines(), "\n"), `"key":"k"`)
+		sent := strings.Contains(strings.Join(server.Lines(), "\n"), `"key":"k"`)
 		succeeded := code == 0
 		if warned != c.warns || sent != c.sends || succeeded != c.sends {
-			t.Errorf("%+v: exit code %d, requests %q, stderr %q", c, code, server.lines(), user.seen.String())
+			t.Errorf("%+v: exit code %d, requests %q, stderr %q", c, code, server.Lines(), user.seen.String())
 		}
 	}
 }
@@ -75,9 +75,9 @@ func TestRekeyWarnsUnlessATokenIsRequired(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 
-		got := newTerminal(t, &fakeServer{url: server.URL}).run("operator", "rekey", "k")
-		warned := got.stderr != ""
-		if got.code != 0 || warned != warns {
+		got := NewTerminal(t, &FakeServer{URL: server.URL}).Run("operator", "rekey", "k")
+		warned := got.Stderr != ""
+		if got.Code != 0 || warned != warns {
 			t.Errorf("status %d without a token: got %+v", status, got)
 		}
 	}
@@ -85,9 +85,9 @@ func TestRekeyWarnsUnlessATokenIsRequired(t *testing.T) {
 
 func TestKeyWarningNeedsNoInput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &call{args: []string{"k"}}
+		c := &Call{Args: []string{"k"}}
 		c.IO = IO{Stderr: io.Discard, ErrIsTerminal: true, LookupEnv: func(string) (string, bool) { return "", false }}
-		c.options = &options{}
+		c.Options = &Options{}
 
 		if err := warnBeforeKey(t.Context(), c, "Careful."); err != nil {
 			t.Errorf("a script on a terminal fails: %v", err)

@@ -11,27 +11,27 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-func raftGroup(snapshots *command) *command {
-	return &command{
-		name: "raft", synopsis: "Manage the Raft cluster",
-		help: "Manages the Raft cluster's members and snapshots.",
-		sub: []*command{
+func raftGroup(snapshots *Command) *Command {
+	return &Command{
+		Name: "raft", Synopsis: "Manage the Raft cluster",
+		Help: "Manages the Raft cluster's members and snapshots.",
+		Sub: []*Command{
 			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshots,
 		},
 	}
 }
 
-func joinCommand() *command {
-	return &command{
-		name: "join", synopsis: "Join a node to a cluster", activity: "Joining the cluster",
-		usage: "[options] [LEADER_API_ADDR | AUTO_JOIN]", max: 1, output: formatted,
-		help: `
+func joinCommand() *Command {
+	return &Command{
+		Name: "join", Synopsis: "Join a node to a cluster", Activity: "Joining the cluster",
+		Usage: "[options] [LEADER_API_ADDR | AUTO_JOIN]", Max: 1, Output: Formatted,
+		Help: `
 Adds a node to an existing cluster. -address names the node to add. The joining node must not have any data yet. If
 the cluster uses unseal keys, the node becomes a member once you unseal it with those keys.
 
     $ {cmd} -leader-ca-cert=@ca.pem https://vault-0.example.com:8200
     $ {cmd} 'provider=k8s namespace=vault label_selector="app.kubernetes.io/name=vault"'`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var request api.RaftJoinRequest
 			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` certificate of the CA that signed the leader's certificate. Pass the PEM text or @FILE.")
 			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` client certificate to present to the leader. Pass the PEM text or @FILE.")
@@ -45,9 +45,9 @@ the cluster uses unseal keys, the node becomes a member once you unseal it with 
 	}
 }
 
-func joinAction(request *api.RaftJoinRequest) action {
-	return func(ctx context.Context, c *call) error {
-		client, err := c.client()
+func joinAction(request *api.RaftJoinRequest) Action {
+	return func(ctx context.Context, c *Call) error {
+		client, err := c.Client()
 		if err != nil {
 			return err
 		}
@@ -56,18 +56,18 @@ func joinAction(request *api.RaftJoinRequest) action {
 				return err
 			}
 		}
-		if len(c.args) > 0 {
-			if strings.Contains(c.args[0], "provider=") {
-				request.AutoJoin = c.args[0]
+		if len(c.Args) > 0 {
+			if strings.Contains(c.Args[0], "provider=") {
+				request.AutoJoin = c.Args[0]
 			} else {
-				request.LeaderAPIAddr = c.args[0]
+				request.LeaderAPIAddr = c.Args[0]
 			}
 		}
 		answer, err := client.Sys().RaftJoinWithContext(ctx, request)
 		if err != nil {
-			return apiError("Error joining the cluster", err)
+			return APIError("Error joining the cluster", err)
 		}
-		return c.print(answer, func() string { return table([]string{row("Key", "Value"), row("Joined", answer.Joined)}) })
+		return c.Print(answer, func() string { return Table([]string{Row("Key", "Value"), Row("Joined", answer.Joined)}) })
 	}
 }
 
@@ -79,44 +79,44 @@ func pemArg(text string) (string, error) {
 	}
 	pem, err := usertext.ReadPEM(name)
 	if err != nil {
-		return "", usagef("Error reading a certificate or key: %w", err)
+		return "", Usagef("Error reading a certificate or key: %w", err)
 	}
 	return string(pem), nil
 }
 
-func removePeerCommand() *command {
-	return &command{
-		name: "remove-peer", synopsis: "Remove a node from the cluster",
-		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
-		help: `
+func removePeerCommand() *Command {
+	return &Command{
+		Name: "remove-peer", Synopsis: "Remove a node from the cluster",
+		Usage: "[options] SERVER_ID", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Removes a node from the cluster, whether the node is running or dead. The removed node cannot reconnect. Before it
 can rejoin as a new node, move its data aside: see docs/operations/nodes.md#replace-or-rejoin-a-node. The command is
 refused unless most of the remaining voters can write.
 
     $ {cmd} vault-2`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			drTokenFlag(f)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if _, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/remove-peer", map[string]any{"server_id": c.args[0]}); err != nil {
-					return apiError("Error removing the node", err)
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				if _, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/remove-peer", map[string]any{"server_id": c.Args[0]}); err != nil {
+					return APIError("Error removing the node", err)
 				}
-				c.println("Peer removed successfully!")
+				c.Println("Peer removed successfully!")
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func rotateCACommand() *command {
-	return &command{
-		name: "rotate-ca", synopsis: "Rotate the CA of the cluster port",
-		usage: "[options]", output: formatted,
-		help: `
+func rotateCACommand() *Command {
+	return &Command{
+		Name: "rotate-ca", Synopsis: "Rotate the CA of the cluster port",
+		Usage: "[options]", Output: Formatted,
+		Help: `
 Rotates the CA that the nodes use to authenticate each other. The rotation causes no downtime, and takes a few
 seconds if all nodes are up. Otherwise the rotation waits for the nodes that are down. -status shows the progress.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			status := f.Bool("status", false, "Only show the progress of the CA rotation. Do not start a new rotation.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				var secret *api.Secret
 				var err error
 				if *status {
@@ -125,38 +125,38 @@ seconds if all nodes are up. Otherwise the rotation waits for the nodes that are
 					secret, err = client.Logical().WriteWithContext(ctx, "sys/storage/raft/cluster-ca/rotate", nil)
 				}
 				if err != nil {
-					return apiError("Error replacing the CA of the cluster port", err)
+					return APIError("Error replacing the CA of the cluster port", err)
 				}
 				if secret == nil {
-					return answerf("The server returned no information about its CA")
+					return Responsef("The server returned no information about its CA")
 				}
-				return c.printSecret(secret)
-			}).action()
+				return c.PrintSecret(secret)
+			}).Action()
 		},
 	}
 }
 
-func autopilotGroup() *command {
-	return &command{
-		name: "autopilot", synopsis: "Inspect and configure autopilot",
-		help: "Autopilot checks the health of nodes, promotes new nodes to voters, and can remove dead nodes.",
-		sub:  []*command{autopilotGetCommand(), autopilotSetCommand(), autopilotStateCommand()},
+func autopilotGroup() *Command {
+	return &Command{
+		Name: "autopilot", Synopsis: "Inspect and configure autopilot",
+		Help: "Autopilot checks the health of nodes, promotes new nodes to voters, and can remove dead nodes.",
+		Sub:  []*Command{autopilotGetCommand(), autopilotSetCommand(), autopilotStateCommand()},
 	}
 }
 
-func autopilotStateCommand() *command {
-	return &command{
-		name: "state", synopsis: "Show the cluster as autopilot sees it", usage: "[options]", output: formatted,
-		help: "Shows whether the cluster is healthy, how many nodes it can lose, and the state of each node.",
-		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
+func autopilotStateCommand() *Command {
+	return &Command{
+		Name: "state", Synopsis: "Show the cluster as autopilot sees it", Usage: "[options]", Output: Formatted,
+		Help: "Shows whether the cluster is healthy, how many nodes it can lose, and the state of each node.",
+		Setup: withDRToken(func(ctx context.Context, c *Call, client *api.Client) error {
 			state, err := client.Sys().RaftAutopilotStateWithContext(ctx)
 			if err != nil {
-				return apiError("Error checking autopilot state", err)
+				return APIError("Error checking autopilot state", err)
 			}
 			if state == nil {
-				return answerf("No autopilot state found")
+				return Responsef("No autopilot state found")
 			}
-			return c.print(state, func() string { return autopilotText(state) })
+			return c.Print(state, func() string { return autopilotText(state) })
 		}),
 	}
 }
@@ -198,37 +198,37 @@ func autopilotText(state *api.AutopilotState) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-func autopilotGetCommand() *command {
-	return &command{
-		name: "get-config", synopsis: "Show the autopilot configuration", usage: "[options]", output: formatted,
-		help: "Shows the configuration of autopilot.",
-		setup: withDRToken(func(ctx context.Context, c *call, client *api.Client) error {
+func autopilotGetCommand() *Command {
+	return &Command{
+		Name: "get-config", Synopsis: "Show the autopilot configuration", Usage: "[options]", Output: Formatted,
+		Help: "Shows the configuration of autopilot.",
+		Setup: withDRToken(func(ctx context.Context, c *Call, client *api.Client) error {
 			config, err := client.Sys().RaftAutopilotConfigurationWithContext(ctx)
 			if err != nil {
-				return apiError("Error reading the autopilot configuration", err)
+				return APIError("Error reading the autopilot configuration", err)
 			}
 			if config == nil {
-				return answerf("No autopilot configuration found")
+				return Responsef("No autopilot configuration found")
 			}
-			return c.print(config, func() string {
-				return table([]string{row("Key", "Value"),
-					row("Cleanup Dead Servers", config.CleanupDeadServers), row("Last Contact Threshold", config.LastContactThreshold),
-					row("Dead Server Last Contact Threshold", config.DeadServerLastContactThreshold),
-					row("Server Stabilization Time", config.ServerStabilizationTime), row("Min Quorum", config.MinQuorum),
-					row("Max Trailing Logs", config.MaxTrailingLogs), row("Disable Upgrade Migration", config.DisableUpgradeMigration)})
+			return c.Print(config, func() string {
+				return Table([]string{Row("Key", "Value"),
+					Row("Cleanup Dead Servers", config.CleanupDeadServers), Row("Last Contact Threshold", config.LastContactThreshold),
+					Row("Dead Server Last Contact Threshold", config.DeadServerLastContactThreshold),
+					Row("Server Stabilization Time", config.ServerStabilizationTime), Row("Min Quorum", config.MinQuorum),
+					Row("Max Trailing Logs", config.MaxTrailingLogs), Row("Disable Upgrade Migration", config.DisableUpgradeMigration)})
 			})
 		}),
 	}
 }
 
-func autopilotSetCommand() *command {
-	return &command{
-		name: "set-config", synopsis: "Change the autopilot configuration", usage: "[options]", output: formatted,
-		help: `
+func autopilotSetCommand() *Command {
+	return &Command{
+		Name: "set-config", Synopsis: "Change the autopilot configuration", Usage: "[options]", Output: Formatted,
+		Help: `
 Changes the given autopilot settings. The other settings do not change.
 
     $ {cmd} -cleanup-dead-servers=true -min-quorum=3`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			f.Bool("cleanup-dead-servers", false, "Remove nodes that have been unreachable for longer than -dead-server-last-contact-threshold.")
 			f.String("last-contact-threshold", "", "A node is considered unhealthy after this `duration` without contact with the leader.")
 			f.String("dead-server-last-contact-threshold", "", "A node is considered dead after this `duration` without contact with the leader. The minimum is 1m.")
@@ -237,20 +237,20 @@ Changes the given autopilot settings. The other settings do not change.
 			f.String("server-stabilization-time", "", "A new node must be healthy for this `duration` before it becomes a voter.")
 			f.Bool("disable-upgrade-migration", false, "Ignored. Only Vault Enterprise uses this flag, for its automated upgrades.")
 			drTokenFlag(f)
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				data := map[string]any{}
 				for _, name := range []string{"cleanup-dead-servers", "last-contact-threshold", "dead-server-last-contact-threshold",
 					"max-trailing-logs", "min-quorum", "server-stabilization-time", "disable-upgrade-migration"} {
-					if c.given(name) {
-						data[strings.ReplaceAll(name, "-", "_")] = c.flags.Lookup(name).Value.String()
+					if c.Given(name) {
+						data[strings.ReplaceAll(name, "-", "_")] = c.Flags.Lookup(name).Value.String()
 					}
 				}
 				if _, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/autopilot/configuration", data); err != nil {
-					return apiError("Error updating the autopilot configuration", err)
+					return APIError("Error updating the autopilot configuration", err)
 				}
-				c.println("Success! Autopilot is configured.")
+				c.Println("Success! Autopilot is configured.")
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }

@@ -15,15 +15,15 @@ import (
 type rekey struct {
 	start, status, cancel, verify, retrieve, remove, first bool
 	nonce, target                                          string
-	keys                                                   list
+	keys                                                   List
 	request                                                api.RekeyInitRequest
 }
 
-func rekeyCommand() *command {
-	return &command{
-		name: "rekey", synopsis: "Replace the unseal or recovery keys",
-		usage: "[options] [KEY]", max: 1, output: formatted,
-		help: `
+func rekeyCommand() *Command {
+	return &Command{
+		Name: "rekey", Synopsis: "Replace the unseal or recovery keys",
+		Usage: "[options] [KEY]", Max: 1, Output: Formatted,
+		Help: `
 Replaces the unseal keys while the server keeps serving. -target=recovery replaces the recovery keys instead. One
 person runs the command with -init. Key holders then enter their current keys, on any node, until the threshold is
 reached. The person who enters the last key sees the new keys. By default, each person needs a token with sudo on
@@ -41,7 +41,7 @@ A cluster that initialized itself has no recovery keys. You can create them with
 then verify them. To start, pass -first:
 
     $ {cmd} -init -first -target=recovery`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			r := rekey{target: "barrier"}
 			f.BoolVar(&r.start, "init", false, "Begin a rekey.")
 			f.BoolVar(&r.first, "first", false, "With -init -target=recovery, create the first recovery keys of a cluster that initialized itself.")
@@ -58,7 +58,7 @@ then verify them. To start, pass -first:
 			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation such as a rekey. The short form is -t.")
 			f.IntVar(&r.request.SecretThreshold, "t", 3, "")
 			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per new key share. Each PGP key encrypts one share.")
-			return request(r.run).action()
+			return Request(r.run).Action()
 		},
 	}
 }
@@ -87,10 +87,10 @@ func (r *rekey) api(client *api.Client) (rekeyAPI, error) {
 		return rekeyAPI{"sys/rekey-recovery-key/", s.RekeyRecoveryKeyInitWithContext, s.RekeyRecoveryKeyStatusWithContext, s.RekeyRecoveryKeyCancelWithContext, s.RekeyRecoveryKeyUpdateWithContext, s.RekeyRecoveryKeyVerificationStatusWithContext,
 			s.RekeyRecoveryKeyVerificationCancelWithContext, s.RekeyRecoveryKeyVerificationUpdateWithContext, s.RekeyRetrieveRecoveryBackupWithContext, s.RekeyDeleteRecoveryBackupWithContext}, nil
 	}
-	return rekeyAPI{}, usagef("Unknown target: %s (valid: barrier, recovery)", r.target)
+	return rekeyAPI{}, Usagef("Unknown target: %s (valid: barrier, recovery)", r.target)
 }
 
-func (r *rekey) run(ctx context.Context, c *call, client *api.Client) error {
+func (r *rekey) run(ctx context.Context, c *Call, client *api.Client) error {
 	do, err := r.api(client)
 	if err != nil {
 		return err
@@ -100,81 +100,81 @@ func (r *rekey) run(ctx context.Context, c *call, client *api.Client) error {
 		return r.createFirst(ctx, c, client, do)
 	case r.remove:
 		if err := do.remove(ctx); err != nil {
-			return apiError("Error deleting backed-up keys", err)
+			return APIError("Error deleting backed-up keys", err)
 		}
-		c.println("Success! The server now holds no backup of the keys.")
+		c.Println("Success! The server now holds no backup of the keys.")
 		return nil
 	case r.retrieve:
 		stored, err := do.retrieve(ctx)
 		if err != nil {
-			return apiError("Error reading the backup of the keys", err)
+			return APIError("Error reading the backup of the keys", err)
 		}
-		return c.print(stored, func() string { return backupText(stored) })
+		return c.Print(stored, func() string { return backupText(stored) })
 	case r.cancel:
 		cancel, outcome := do.cancel, "No rekey is running now, and the current keys stay valid."
 		if r.verify && !r.start {
 			cancel, outcome = do.verifyCancel, "If a verification was running, it starts over: enter the new keys again, with -verify."
 		}
 		if err := cancel(ctx); err != nil {
-			return apiError("Error canceling rekey", err)
+			return APIError("Error canceling rekey", err)
 		}
-		c.println("Success! " + outcome)
+		c.Println("Success! " + outcome)
 		return nil
 	case r.start:
 		return r.begin(ctx, c, do)
 	case r.status && r.verify:
 		st, err := do.verifyStatus(ctx)
 		if err != nil {
-			return apiError("Error reading rekey verification status", err)
+			return APIError("Error reading rekey verification status", err)
 		}
-		return c.print(st, func() string { return verifyText(st) })
+		return c.Print(st, func() string { return verifyText(st) })
 	case r.status:
 		st, err := do.status(ctx)
 		if err != nil {
-			return apiError("Error reading rekey status", err)
+			return APIError("Error reading rekey status", err)
 		}
-		return c.print(st, func() string { return rekeyText(st) })
+		return c.Print(st, func() string { return rekeyText(st) })
 	case r.verify:
 		return r.provideNew(ctx, c, do)
 	}
 	return r.provide(ctx, c, client, do)
 }
 
-func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
+func (r *rekey) begin(ctx context.Context, c *Call, do rekeyAPI) error {
 	var err error
-	if r.request.PGPKeys, err = pgpKeys(r.keys); err != nil {
+	if r.request.PGPKeys, err = PGPKeys(r.keys); err != nil {
 		return err
 	}
 	r.request.RequireVerification = r.verify
 	st, err := do.init(ctx, &r.request)
 	if err != nil {
-		return apiError("Error initializing rekey", err)
+		return APIError("Error initializing rekey", err)
 	}
-	if c.isTable() && len(r.keys) == 0 {
-		c.complain(ansiYellow, "WARNING! The person who enters the last key sees all new keys in plain text, and only once.\n"+
-			"To encrypt each key for its holder, cancel this rekey with -cancel, and start over with -pgp-keys.\n"+
+	if c.IsTable() && len(r.keys) == 0 {
+		c.Warn("WARNING! The person who enters the last key sees all new keys in plain text, and only once.\n" +
+			"To encrypt each key for its holder, cancel this rekey with -cancel, and start over with -pgp-keys.\n" +
 			"Also add -backup to keep a copy of the encrypted keys on the server.\n")
 	}
-	return c.print(st, func() string { return rekeyText(st) })
+	return c.Print(st, func() string { return rekeyText(st) })
 }
 
 // createFirst creates recovery keys for a cluster that has none.
-func (r *rekey) createFirst(ctx context.Context, c *call, client *api.Client, do rekeyAPI) (err error) {
+func (r *rekey) createFirst(ctx context.Context, c *Call, client *api.Client, do rekeyAPI) (err error) {
 	if !r.start || r.cancel || r.status || do.path != "sys/rekey-recovery-key/" {
-		return usagef("-first needs -init and -target=recovery.")
+		return Usagef("-first needs -init and -target=recovery.")
 	}
-	if r.request.PGPKeys, err = pgpKeys(r.keys); err != nil {
+	if r.request.PGPKeys, err = PGPKeys(r.keys); err != nil {
 		return err
 	}
 
-	ctx, release := c.shield(ctx)
+	ctx, release := c.Shield(ctx)
 	defer release()
 
 	var res api.RekeyUpdateResponse
-	if err := requestJSON(ctx, client, http.MethodPut, do.path+"first", &r.request, &res); err != nil {
-		return apiError("Error creating the recovery keys", err)
+	if err := RequestJSON(ctx, client, http.MethodPut, do.path+"first", &r.request, &res); err != nil {
+		return APIError("Error creating the recovery keys", err)
 	}
-	return c.printOnce(&res, func() string { return r.newKeys(&res) })
+	return c.PrintOnce(&res, func() string { return r.newKeys(&res) })
 }
 
 // needsToken reports whether the server refuses a rekey without a token. An outage or a rate limit does not show that.
@@ -190,17 +190,17 @@ func (r *rekey) needsToken(ctx context.Context, client *api.Client) bool {
 }
 
 // provide submits one of the current keys.
-func (r *rekey) provide(ctx context.Context, c *call, client *api.Client, do rekeyAPI) error {
+func (r *rekey) provide(ctx context.Context, c *Call, client *api.Client, do rekeyAPI) error {
 	nonce := r.nonce
-	alsoNeeds(c, do.path+"init", "read", "sudo")
-	alsoNeeds(c, do.path+"update", "create", "update", "sudo")
+	AlsoNeeds(c, do.path+"init", "read", "sudo")
+	AlsoNeeds(c, do.path+"update", "create", "update", "sudo")
 	if nonce == "" {
 		st, err := do.status(ctx)
 		switch {
 		case err != nil:
-			return apiError("Error getting rekey status", err)
+			return APIError("Error getting rekey status", err)
 		case !st.Started:
-			return usagef("No rekey is in progress: start one with -init. A failover or a restart cancels a rekey.")
+			return Usagef("No rekey is in progress: start one with -init. A failover or a restart cancels a rekey.")
 		}
 		nonce = st.Nonce
 	}
@@ -211,82 +211,82 @@ func (r *rekey) provide(ctx context.Context, c *call, client *api.Client, do rek
 		}
 	}
 
-	key, err := c.secretArg(ctx, 0, "Unseal Key")
+	key, err := c.SecretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err
 	}
 
-	ctx, release := c.shield(ctx)
+	ctx, release := c.Shield(ctx)
 	defer release()
 
 	res, err := do.update(ctx, key, nonce)
 	if err != nil {
-		return apiError("Error submitting the key", err)
+		return APIError("Error submitting the key", err)
 	}
 	if res.Complete {
-		return c.printOnce(res, func() string { return r.newKeys(res) })
+		return c.PrintOnce(res, func() string { return r.newKeys(res) })
 	}
 	st, err := do.status(ctx)
 	if err != nil {
-		return apiError("Error getting rekey status", err)
+		return APIError("Error getting rekey status", err)
 	}
-	return c.print(st, func() string { return rekeyText(st) })
+	return c.Print(st, func() string { return rekeyText(st) })
 }
 
 // provideNew gives one of the new keys, for the verification.
-func (r *rekey) provideNew(ctx context.Context, c *call, do rekeyAPI) error {
+func (r *rekey) provideNew(ctx context.Context, c *Call, do rekeyAPI) error {
 	nonce := r.nonce
-	alsoNeeds(c, do.path+"verify", "read", "create", "update")
+	AlsoNeeds(c, do.path+"verify", "read", "create", "update")
 	if nonce == "" {
 		st, err := do.verifyStatus(ctx)
 		switch {
 		case err != nil:
-			return apiError("Error getting rekey verification status", err)
+			return APIError("Error getting rekey verification status", err)
 		case !st.Started:
-			return usagef("There are no new keys to verify. First start a rekey with -init -verify, then enter the current keys.")
+			return Usagef("There are no new keys to verify. First start a rekey with -init -verify, then enter the current keys.")
 		}
 		nonce = st.Nonce
 	}
-	key, err := c.secretArg(ctx, 0, "Rekey Verification Key")
+	key, err := c.SecretArg(ctx, 0, "Rekey Verification Key")
 	if err != nil {
 		return err
 	}
 	res, err := do.verify(ctx, key, nonce)
 	if err != nil {
-		return apiError("Error submitting the new key", err)
+		return APIError("Error submitting the new key", err)
 	}
 	if res.Complete {
-		return c.print(res, func() string {
+		return c.Print(res, func() string {
 			return "Success! The new keys are verified and have replaced the old ones."
 		})
 	}
 	st, err := do.verifyStatus(ctx)
 	if err != nil {
-		return apiError("Error getting rekey verification status", err)
+		return APIError("Error getting rekey verification status", err)
 	}
-	return c.print(st, func() string { return verifyText(st) })
+	return c.Print(st, func() string { return verifyText(st) })
 }
 
 func progress(n, of int) string { return fmt.Sprintf("%d/%d", n, of) }
 
 func rekeyText(st *api.RekeyStatusResponse) string {
-	rows := []string{row("Nonce", st.Nonce), row("Started", st.Started)}
+	rows := []string{Row("Nonce", st.Nonce), Row("Started", st.Started)}
 	if st.Started {
 		if st.Progress == st.Required || st.VerificationNonce != "" {
-			rows = append(rows, row("Verification Nonce", st.VerificationNonce))
+			rows = append(rows, Row("Verification Nonce", st.VerificationNonce))
 		} else {
-			rows = append(rows, row("Rekey Progress", progress(st.Progress, st.Required)))
+			rows = append(rows, Row("Rekey Progress", progress(st.Progress, st.Required)))
 		}
-		rows = append(rows, row("New Shares", st.N), row("New Threshold", st.T), row("Verification Required", st.VerificationRequired))
+		rows = append(rows, Row("New Shares", st.N), Row("New Threshold", st.T), Row("Verification Required", st.VerificationRequired))
 	}
 	if len(st.PGPFingerprints) > 0 {
-		rows = append(rows, row("PGP Fingerprints", st.PGPFingerprints), row("Backup", st.Backup))
+		rows = append(rows, Row("PGP Fingerprints", st.PGPFingerprints), Row("Backup", st.Backup))
 	}
-	return keyValue(rows...)
+	return KeyValue(rows...)
 }
 
 func verifyText(st *api.RekeyVerificationStatusResponse) string {
-	return keyValue(row("Nonce", st.Nonce), row("Started", st.Started), row("New Shares", st.N), row("New Threshold", st.T), row("Verification Progress", progress(st.Progress, st.T)))
+	return KeyValue(Row("Nonce", st.Nonce), Row("Started", st.Started), Row("New Shares", st.N), Row("New Threshold", st.T), Row("Verification Progress", progress(st.Progress, st.T)))
 }
 
 // newKeys is what a person sees, once.
@@ -320,11 +320,11 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 }
 
 func backupText(stored *api.RekeyRetrieveResponse) string {
-	rows := []string{row("Nonce", stored.Nonce)}
-	for _, fingerprint := range sortedKeys(stored.KeysB64) {
+	rows := []string{Row("Nonce", stored.Nonce)}
+	for _, fingerprint := range SortedKeys(stored.KeysB64) {
 		for _, key := range stored.KeysB64[fingerprint] {
-			rows = append(rows, row(fingerprint, key))
+			rows = append(rows, Row(fingerprint, key))
 		}
 	}
-	return keyValue(rows...)
+	return KeyValue(rows...)
 }

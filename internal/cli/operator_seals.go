@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func sealsGroup() *command {
-	return &command{
-		name: "seals", synopsis: "Show, add and remove seals",
-		help: "Shows and changes the enrolled seals. A configured seal can unseal the cluster only after it is enrolled.",
-		sub:  []*command{sealsApplyCommand(), sealsStatusCommand()},
+func sealsGroup() *Command {
+	return &Command{
+		Name: "seals", Synopsis: "Show, add and remove seals",
+		Help: "Shows and changes the enrolled seals. A configured seal can unseal the cluster only after it is enrolled.",
+		Sub:  []*Command{sealsApplyCommand(), sealsStatusCommand()},
 	}
 }
 
@@ -46,26 +46,26 @@ type nodeSeal struct {
 	UnhealthySince string `json:"unhealthy_since,omitempty"`
 }
 
-func sealsStatusCommand() *command {
-	return &command{
-		name: "status", synopsis: "Print each node's seals and the health of each seal",
-		usage: "[options]", output: formatted,
-		help: `
+func sealsStatusCommand() *Command {
+	return &Command{
+		Name: "status", Synopsis: "Print each node's seals and the health of each seal",
+		Usage: "[options]", Output: Formatted,
+		Help: `
 For each node, prints the configured seals, the enrolled seals, and the result of each seal's last health check.
 Only an enrolled seal (one that key holders have approved) can unseal the cluster. The token needs the read
 capability on sys/seals/status.`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
 			var st clusterSeals
-			if err := requestJSON(ctx, client, http.MethodGet, "sys/seals/status", nil, &st); err != nil {
-				return apiError("Error reading the seals", err)
+			if err := RequestJSON(ctx, client, http.MethodGet, "sys/seals/status", nil, &st); err != nil {
+				return APIError("Error reading the seals", err)
 			}
-			return c.print(st, func() string { return c.advice.rewrite(st.table()) })
+			return c.Print(st, func() string { return c.Advice.Rewrite(st.table()) })
 		}),
 	}
 }
 
 func (st *clusterSeals) table() string {
-	rows := []string{row("Node", "Seal", "Type", "Configured", "Enrolled", "Health")}
+	rows := []string{Row("Node", "Seal", "Type", "Configured", "Enrolled", "Health")}
 	var notes []string
 	for _, n := range st.Nodes {
 		name := n.NodeID
@@ -77,13 +77,13 @@ func (st *clusterSeals) table() string {
 		}
 
 		if n.Error != "" {
-			rows = append(rows, row(name, "", "", "", "", "unknown"))
+			rows = append(rows, Row(name, "", "", "", "", "unknown"))
 			notes = append(notes, fmt.Sprintf("%s: %s", n.NodeID, n.Error))
 		}
 		for _, s := range n.Seals {
-			rows = append(rows, row(name, s.Name, s.Type, s.configured(), s.Enrolled, s.health()))
+			rows = append(rows, Row(name, s.Name, s.Type, s.configured(), s.Enrolled, s.health()))
 			if s.Error != "" {
-				notes = append(notes, fmt.Sprintf("%s, seal %q: %s", n.NodeID, s.Name, printable(s.Error)))
+				notes = append(notes, fmt.Sprintf("%s, seal %q: %s", n.NodeID, s.Name, Printable(s.Error)))
 			}
 		}
 	}
@@ -92,7 +92,7 @@ func (st *clusterSeals) table() string {
 		notes = append(notes, "The configured seals differ from the enrolled ones. "+
 			"To see and approve the change, run: vault operator seals apply")
 	}
-	return strings.Join(append([]string{table(rows)}, notes...), "\n\n")
+	return strings.Join(append([]string{Table(rows)}, notes...), "\n\n")
 }
 
 func (s nodeSeal) configured() string {

@@ -41,11 +41,11 @@ type sealStep struct {
 	PerNode     bool   `json:"per_node"`
 }
 
-func sealsApplyCommand() *command {
-	return &command{
-		name: "apply", synopsis: "Submit a key share to approve a change of seals", activity: "Waiting for the server",
-		usage: "[options] [KEY]", max: 1, output: formatted,
-		help: `
+func sealsApplyCommand() *Command {
+	return &Command{
+		Name: "apply", Synopsis: "Submit a key share to approve a change of seals", Activity: "Waiting for the server",
+		Usage: "[options] [KEY]", Max: 1, Output: Formatted,
+		Help: `
 Enrolls the seals that the active node's configuration lists, and removes all other seals. The cluster keeps
 serving during the change. First edit the configuration of every node, and reload it with SIGHUP. Key holders then
 run this command, on any node, until the threshold is reached. The command prints the plan, and prompts for an
@@ -58,53 +58,53 @@ In a script, start with -init, check the plan, and pass its nonce with each key:
 
     $ {cmd} -init
     $ {cmd} -nonce=NONCE - < share.txt`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var a sealsApply
 			f.BoolVar(&a.start, "init", false, "Start the change of seals and print its plan, without entering a key.")
 			f.BoolVar(&a.status, "status", false, "Print the plan of the pending change of seals, and how many keys have been entered.")
 			f.BoolVar(&a.cancel, "cancel", false, "Cancel the change of seals and discard the keys entered so far.")
 			f.StringVar(&a.nonce, "nonce", "",
 				"Nonce of the plan to approve or cancel. The command fails if the pending plan has a different nonce.")
-			return request(a.run).action()
+			return Request(a.run).Action()
 		},
 	}
 }
 
-func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error {
+func (a *sealsApply) run(ctx context.Context, c *Call, client *api.Client) error {
 	modes := 0
-	for _, given := range []bool{a.start, a.status, a.cancel, len(c.args) > 0} {
+	for _, given := range []bool{a.start, a.status, a.cancel, len(c.Args) > 0} {
 		if given {
 			modes++
 		}
 	}
 	if modes > 1 {
-		return usagef("Give only one of -init, -status, -cancel and KEY.")
+		return Usagef("Give only one of -init, -status, -cancel and KEY.")
 	}
-	if len(c.args) > 0 && a.nonce == "" {
-		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. " +
+	if len(c.Args) > 0 && a.nonce == "" {
+		return Usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. " +
 			"Use -init or -status to print the plan and its nonce. Or leave out KEY, and enter the key at the prompt.")
 	}
 
 	var st sealChange
 	switch {
 	case a.cancel:
-		if err := requestJSON(ctx, client, http.MethodDelete, sealsApplyPath, map[string]string{"nonce": a.nonce}, nil); err != nil {
-			return apiError("Error canceling the change of seals", err)
+		if err := RequestJSON(ctx, client, http.MethodDelete, sealsApplyPath, map[string]string{"nonce": a.nonce}, nil); err != nil {
+			return APIError("Error canceling the change of seals", err)
 		}
-		c.success("No change of seals is in progress.")
+		c.Success("No change of seals is in progress.")
 		return nil
 	case a.start:
-		if err := requestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
-			return apiError("Error starting the change of seals", err)
+		if err := RequestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
+			return APIError("Error starting the change of seals", err)
 		}
 		return st.print(c)
 	case !a.status:
-		alsoNeeds(c, sealsApplyPath, "create", "update", "sudo")
-		alsoNeeds(c, sealsUpdatePath, "create", "update", "sudo")
+		AlsoNeeds(c, sealsApplyPath, "create", "update", "sudo")
+		AlsoNeeds(c, sealsUpdatePath, "create", "update", "sudo")
 	}
 
-	if err := requestJSON(ctx, client, http.MethodGet, sealsApplyPath, nil, &st); err != nil {
-		return apiError("Error reading the status of the seal change", err)
+	if err := RequestJSON(ctx, client, http.MethodGet, sealsApplyPath, nil, &st); err != nil {
+		return APIError("Error reading the status of the seal change", err)
 	}
 	if a.status {
 		return st.print(c)
@@ -113,12 +113,12 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 }
 
 // approve shows the plan and submits one key for it. It starts a change if none is in progress.
-func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, st sealChange) error {
+func (a *sealsApply) approve(ctx context.Context, c *Call, client *api.Client, st sealChange) error {
 	if !st.Started && a.nonce == "" {
 		st.warn(c) // explains why an earlier plan was discarded
 		st = sealChange{}
-		if err := requestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
-			return apiError("Error starting the change of seals", err)
+		if err := RequestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
+			return APIError("Error starting the change of seals", err)
 		}
 		if !st.Started {
 			return st.print(c)
@@ -129,15 +129,15 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 	approvesPendingPlan := nonce == "" || nonce == st.Nonce
 	if approvesPendingPlan {
 		nonce = st.Nonce
-		if c.isTable() {
-			c.println(st.planTable() + "\n")
+		if c.IsTable() {
+			c.Println(st.planTable() + "\n")
 		} else { // stdout is for the result
-			c.complain(ansiYellow, st.planTable()+"\n")
+			c.Warn(st.planTable() + "\n")
 		}
 		st.warn(c)
 	}
 
-	key, err := c.secretArg(ctx, 0, "Unseal Key")
+	key, err := c.SecretArg(ctx, 0, "Unseal Key")
 	if err != nil {
 		return err
 	}
@@ -145,18 +145,18 @@ func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, s
 	client.SetMaxRetries(0) // a retry would hide what happened to the last key
 	var result sealChange
 	body := map[string]string{"key": key, "nonce": nonce}
-	if err := requestJSON(ctx, client, http.MethodPut, sealsUpdatePath, body, &result); err != nil {
-		return apiError("Error submitting the key", err)
+	if err := RequestJSON(ctx, client, http.MethodPut, sealsUpdatePath, body, &result); err != nil {
+		return APIError("Error submitting the key", err)
 	}
 
 	if result.Complete {
 		defer result.warn(c)
-		return c.print(result, func() string { return c.advice.rewrite(result.outcome()) })
+		return c.Print(result, func() string { return c.Advice.Rewrite(result.outcome()) })
 	}
-	return c.print(result, result.progressTable)
+	return c.Print(result, result.progressTable)
 }
 
-func (st *sealChange) print(c *call) error {
+func (st *sealChange) print(c *Call) error {
 	text := st.planTable() + "\n\n" + st.progressTable()
 	switch {
 	case len(st.Plan) == 0:
@@ -165,33 +165,33 @@ func (st *sealChange) print(c *call) error {
 		text = "Nothing to apply: the active node's configuration matches the enrolled seals."
 	}
 
-	err := c.print(st, func() string { return text })
-	if c.isTable() {
+	err := c.Print(st, func() string { return text })
+	if c.IsTable() {
 		st.warn(c)
 	}
 	return err
 }
 
-func (st *sealChange) warn(c *call) {
+func (st *sealChange) warn(c *Call) {
 	for _, w := range st.Warnings {
-		c.complain(ansiYellow, wrap("WARNING! "+printable(w), 100)+"\n")
+		c.Warn(Wrap("WARNING! "+Printable(w), 100) + "\n")
 	}
 }
 
 func (st *sealChange) planTable() string {
-	rows := []string{row("Action", "Seal", "Type", "Key")}
+	rows := []string{Row("Action", "Seal", "Type", "Key")}
 	for _, s := range st.Plan {
 		key := s.Key
 		if s.PreviousKey != "" {
 			key += " (was " + s.PreviousKey + ")"
 		}
-		rows = append(rows, row(s.Action, printable(s.Name), printable(s.Type), printable(key)))
+		rows = append(rows, Row(s.Action, Printable(s.Name), Printable(s.Type), Printable(key)))
 	}
-	return table(rows)
+	return Table(rows)
 }
 
 func (st *sealChange) progressTable() string {
-	return keyValue(row("Nonce", st.Nonce), row("Progress", progress(st.Progress, st.Required)))
+	return KeyValue(Row("Nonce", st.Nonce), Row("Progress", progress(st.Progress, st.Required)))
 }
 
 func (st *sealChange) outcome() string {

@@ -18,11 +18,11 @@ import (
 	"github.com/strongroom/strongroom/internal/timing"
 )
 
-func setupCommand() *command {
-	return &command{
-		name: "setup", synopsis: "Finish the recommended set-up and print the recovery kit",
-		usage: "[options]", output: plain, manifest: true,
-		help: `
+func SetupCommand() *Command {
+	return &Command{
+		Name: "setup", Synopsis: "Finish the recommended set-up and print the recovery kit",
+		Usage: "[options]", Output: Plain, Manifest: true,
+		Help: `
 Finishes a Helm release that has recommended=true. Run it in the first pod:
 
     $ kubectl exec -i -n vault vault-0 -- {cmd} -check-kit >> recovery-kit.yaml < recovery-kit.yaml
@@ -32,7 +32,7 @@ missing of secret/, Kubernetes logins, the user admin and the backup schedule, s
 
 The recovery kit goes to standard output. For an hour, another run in the same pod repeats a new cluster's key
 shares and password. The command ends with the report and exit code of "operator doctor".`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			s := new(clusterSetup)
 			f.StringVar(&s.dir, "dir", "/vault", "`Directory` in which the chart mounts config/ and recovery/.")
 			f.BoolVar(&s.platform, "platform-role", false,
@@ -46,19 +46,19 @@ shares and password. The command ends with the report and exit code of "operator
 			f.BoolVar(&s.checkKit, "check-kit", false, "If stdin has a kit, print no other. Exit with 1 if it is outdated, or its password or key shares do not work, or it has neither.")
 			f.BoolVar(&s.rewriteKit, "rewrite-kit", false, "Print a current kit with the password and shares from stdin, and no report.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if c.options.curl || c.options.policy {
-					return usagef("This command sends many requests, so it does not support -output-curl-string or -output-policy")
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				if c.Options.Curl || c.Options.Policy {
+					return Usagef("This command sends many requests, so it does not support -output-curl-string or -output-policy")
 				}
 				if s.checkKit && s.rewriteKit {
-					return usagef("Pass only -check-kit. If the kit is outdated, it prints the command that rewrites it")
+					return Usagef("Pass only -check-kit. If the kit is outdated, it prints the command that rewrites it")
 				}
 
-				s.call = c
+				s.Call = c
 				s.client = client.WithNamespace("")
 				s.client.SetWrappingLookupFunc(func(string, string) string { return "" })
 				return s.run(ctx)
-			}).action()
+			}).Action()
 		},
 	}
 }
@@ -67,7 +67,7 @@ const startOverAdvice = "choose another BACKUP_URL, and delete the pods and thei
 
 // clusterSetup is one run of "operator setup".
 type clusterSetup struct {
-	*call
+	*Call
 	client      *api.Client
 	dir         string
 	platform    bool
@@ -93,11 +93,11 @@ func (s *clusterSetup) run(ctx context.Context) error {
 		return err
 	}
 	if status.Trial {
-		return answerf("This server is in trial mode, which needs no set-up and has no kit of its own. " +
+		return Responsef("This server is in trial mode, which needs no set-up and has no kit of its own. " +
 			"Run this command on the production cluster")
 	}
 
-	s.kit, err = readKit(s.dir, s.env)
+	s.kit, err = readKit(s.dir, s.Env)
 	if err != nil {
 		return err
 	}
@@ -131,14 +131,14 @@ func (s *clusterSetup) run(ctx context.Context) error {
 	_ = lock.Close() // the report can take minutes
 
 	if status.Initialized && !s.checkKit {
-		s.complain(ansiYellow, "If the file already had a kit, it now has two. In that case, "+s.rewriteAdvice()+"\n")
+		s.Warn("If the file already had a kit, it now has two. In that case, " + s.rewriteAdvice() + "\n")
 	}
 	return s.printReport(ctx)
 }
 
 func (s *clusterSetup) printKit() error {
 	_, err := fmt.Fprint(s.Stdout, s.kit.render())
-	return apiError("Error writing the kit", err)
+	return APIError("Error writing the kit", err)
 }
 
 // printReport waits for the other servers to join, and for the first rehearsal.
@@ -148,7 +148,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 
 	var report doctor.Report
 	_ = s.await(ctx, "Checking the cluster", func() error { // the report itself says what is wrong
-		report, err = fetchReport(ctx, s.client)
+		report, err = FetchReport(ctx, s.client)
 		if err != nil {
 			return err
 		}
@@ -156,17 +156,17 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 		if onlyOwnerCanFix(report, fewReplicas) {
 			return nil
 		}
-		return doctorExitError(report) // an error makes await check again
+		return DoctorExitError(report) // an error makes await check again
 	})
 	if err != nil {
 		return err
 	}
 
-	fmt.Fprintf(s.Stderr, "\n%s\n", formatReport(report))
+	fmt.Fprintf(s.Stderr, "\n%s\n", FormatReport(report))
 	if s.file.isBlank() {
 		fmt.Fprintln(s.Stderr, "\nPrint the recovery kit, or put it in a password manager. It also says how to log in.")
 	}
-	return doctorExitError(report)
+	return DoctorExitError(report)
 }
 
 // await repeats check until it succeeds or the timeout passes, and returns its last error.
@@ -186,14 +186,14 @@ func (s *clusterSetup) await(ctx context.Context, step string, check func() erro
 }
 
 // awaitServer waits until the server is unsealed, is a trial, or is empty and has nothing to restore. It prints each new obstacle.
-func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err error) {
+func (s *clusterSetup) awaitServer(ctx context.Context) (status *SealStatus, err error) {
 	if _, err := readKitHeader(s.dir); err != nil {
 		return nil, err
 	}
 
 	printed := ""
 	err = s.await(ctx, "Waiting for the server", func() error {
-		status, err = fetchStatus(ctx, s.client)
+		status, err = FetchStatus(ctx, s.client)
 		if err != nil {
 			return err
 		}
@@ -205,7 +205,7 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 
 		if text := strings.Join(status.Warnings, "\n"); text != printed {
 			printed = text
-			s.warnings(status.Warnings)
+			s.Warnings(status.Warnings)
 		}
 		if status.Restore != nil && status.Restore.State == "restored" {
 			return errors.New("it has restored a backup that UNSEAL_KEY does not decrypt. " +
@@ -214,18 +214,18 @@ func (s *clusterSetup) awaitServer(ctx context.Context) (status *sealStatus, err
 		return errors.New(`it is still sealed, and "vault status" says why. ` +
 			"If you correct the Secret, run this command again two minutes later")
 	})
-	return status, apiError("The server is not ready", err)
+	return status, APIError("The server is not ready", err)
 }
 
 // initialize creates the cluster, and exchanges its root token for a login as the administrator.
 // It prints the kit as soon as the keys exist, so that no later failure loses them.
 func (s *clusterSetup) initialize(ctx context.Context) error {
-	shielded, release := s.shield(ctx) // an interrupt would leave nobody able to log in
+	shielded, release := s.Shield(ctx) // an interrupt would leave nobody able to log in
 	defer release()
 
-	keys, err := postInit(shielded, s.client, &initRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
+	keys, err := PostInit(shielded, s.client, &InitRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}})
 	if err != nil {
-		return apiError("Error initializing", err)
+		return APIError("Error initializing", err)
 	}
 
 	s.kit.Shares = keys.RecoveryKeys // in hexadecimal: on paper, base64 confuses l with I
@@ -238,12 +238,12 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 			"run this command again with -apps-role, and then revoke that token", err, keys.RootToken)
 	}
 	if err := s.client.Auth().Token().RevokeTreeWithContext(shielded, keys.RootToken); err != nil {
-		return apiError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
+		return APIError("Keep the kit, revoke the root token "+keys.RootToken+", and run this command again", err)
 	}
 	release()
 
 	if printErr != nil {
-		return apiError("Error writing the kit. Run this command again within an hour", printErr)
+		return APIError("Error writing the kit. Run this command again within an hour", printErr)
 	}
 	return s.configure(ctx)
 }
@@ -259,39 +259,39 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 
 	login, err := s.client.Logical().WriteWithContext(ctx, "auth/userpass/login/admin", map[string]any{"password": s.kit.Password})
 	if err != nil {
-		return apiError("Error logging in as admin", err)
+		return APIError("Error logging in as admin", err)
 	}
 	s.client.SetToken(login.Auth.ClientToken)
 
 	if err := s.saveKeys(ctx); err != nil {
 		return err
 	}
-	keeper, err := s.tokenKeeper()
+	keeper, err := s.TokenKeeper()
 	if err != nil {
 		return err
 	}
-	return keeper.write(login.Auth.ClientToken)
+	return keeper.Write(login.Auth.ClientToken)
 }
 
 // checkSeals refuses a kit whose key would not decrypt the backups. The report tests each seal.
 func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	var report struct{ Data doctor.Report }
-	err := requestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report)
+	err := RequestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report)
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusForbidden {
-		return answerf("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
+		return Responsef("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
 			"    vault login -method=userpass username=admin\n\n" +
 			"If the cluster has no such user yet, run vault login with a root token.\n" +
 			"Only if you never got a kit, and the cluster holds no data: " + startOverAdvice)
 	}
 	if err != nil {
-		return apiError("Error checking the cluster", err)
+		return APIError("Error checking the cluster", err)
 	}
 
 	for _, check := range report.Data.Checks {
 		for _, f := range append(check.Findings, check.Accepted...) {
 			if strings.HasPrefix(f.Code, "seal_") {
-				return answerf("No kit was written, because its key might not unseal a backup. %s\n\n    %s",
-					printable(f.Message), printable(f.Fix))
+				return Responsef("No kit was written, because its key might not unseal a backup. %s\n\n    %s",
+					Printable(f.Message), Printable(f.Fix))
 			}
 		}
 	}
@@ -309,12 +309,12 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 		return err
 	}
 	if hasSavedKeys { // the same pod, and so the same kit
-		s.kit.kitKeys = saved
+		s.kit.KitKeys = saved
 		const notice = "This kit has the cluster's FIRST password and shares, even if they changed."
 		if _, err := fmt.Fprintln(s.Stdout, s.kit.render()+"# "+notice); err != nil {
-			return apiError("Error writing the kit", err)
+			return APIError("Error writing the kit", err)
 		}
-		s.complain(ansiYellow, notice)
+		s.Warn(notice)
 		return s.configure(ctx)
 	}
 
@@ -327,7 +327,7 @@ func (s *clusterSetup) resume(ctx context.Context) error {
 		return err
 	}
 	if adminExists {
-		s.complain(ansiYellow, "The user admin keeps its password and policies. Test its login before you revoke a root token.")
+		s.Warn("The user admin keeps its password and policies. Test its login before you revoke a root token.")
 		return s.printKit()
 	}
 

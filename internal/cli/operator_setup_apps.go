@@ -99,7 +99,7 @@ func (s *clusterSetup) checkAppsMounts(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if kv.Data.Type != "kv" || kv.Data.Options.Version != "2" {
-		return "", answerf("The role apps needs KV version 2 at secret/. " +
+		return "", Responsef("The role apps needs KV version 2 at secret/. " +
 			`Omit -apps-role, or upgrade version 1 with "vault kv enable-versioning secret". ` +
 			"That changes the paths in its clients and policies")
 	}
@@ -108,7 +108,7 @@ func (s *clusterSetup) checkAppsMounts(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if auth.Data.Type != "kubernetes" {
-		return "", answerf("The role apps needs Kubernetes logins at auth/kubernetes/, which has the type %q. "+
+		return "", Responsef("The role apps needs Kubernetes logins at auth/kubernetes/, which has the type %q. "+
 			"Move that method, or omit -apps-role", auth.Data.Type)
 	}
 	return auth.Data.Accessor, nil
@@ -121,7 +121,7 @@ func (s *clusterSetup) checkAppsPolicy(ctx context.Context, want string) error {
 	}
 
 	if differs {
-		return answerf(`The policy %[1]s exists with other rules, or for an earlier auth mount. `+
+		return Responsef(`The policy %[1]s exists with other rules, or for an earlier auth mount. `+
 			`To keep it, omit -apps-role. To replace it, first run "vault policy delete %[1]s"`, appsPolicy)
 	}
 	return nil
@@ -145,7 +145,7 @@ func (s *clusterSetup) checkAppsRole(ctx context.Context) error {
 	}
 
 	if fields := differingRoleFields(stored.Data, appsRoleFields()); len(fields) > 0 {
-		return answerf("The role apps exists with other values for %s. "+
+		return Responsef("The role apps exists with other values for %s. "+
 			`To keep it, omit -apps-role. To replace it, first run "vault delete %s"`,
 			strings.Join(fields, ", "), appsRolePath)
 	}

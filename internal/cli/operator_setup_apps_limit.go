@@ -55,7 +55,7 @@ func (s *clusterSetup) limitAppsRole(ctx context.Context) error {
 	}
 
 	if err := s.listOverlongAppsTokens(ctx, role.MaxTTL); err != nil {
-		s.complain(ansiYellow, apiError("The tokens of the role apps were not checked", err).Error())
+		s.Warn(APIError("The tokens of the role apps were not checked", err).Error())
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (s *clusterSetup) findAppsEdits(ctx context.Context) ([]string, error) {
 
 // explainEditedAppsRole leaves the maximum to the owner, because an edit may allow dynamic credentials, which expire with their token.
 func (s *clusterSetup) explainEditedAppsRole(role appsRoleLimits, edits []string) {
-	fmt.Fprintf(s.Stderr, "The role apps is left alone, because someone has edited %s.\n", printable(strings.Join(edits, ", ")))
+	fmt.Fprintf(s.Stderr, "The role apps is left alone, because someone has edited %s.\n", Printable(strings.Join(edits, ", ")))
 	if role.ExplicitMaxTTL > 0 || role.Period > 0 {
 		return
 	}
@@ -95,15 +95,15 @@ func (s *clusterSetup) explainEditedAppsRole(role appsRoleLimits, edits []string
 	if role.TTL > appsMaxTTL {
 		command += " token_ttl=4h"
 	}
-	s.complain(ansiYellow, "Its tokens have no maximum, so they outlive a deleted namespace. "+
-		"A maximum of 4 hours also replaces the role's dynamic credentials that often. To set it, "+s.offerCommand(command))
+	s.Warn("Its tokens have no maximum, so they outlive a deleted namespace. " +
+		"A maximum of 4 hours also replaces the role's dynamic credentials that often. To set it, " + s.offerCommand(command))
 }
 
 // listOverlongAppsTokens finds the tokens that were renewed beyond maxTTL before the role had it: a new maximum limits only
 // later renewals. It revokes none, because its client may be an application that cannot log in again.
 func (s *clusterSetup) listOverlongAppsTokens(ctx context.Context, maxTTL int64) error {
 	var accessors struct{ Data struct{ Keys []string } }
-	if err := requestJSON(ctx, s.client, "LIST", "auth/token/accessors", nil, &accessors); err != nil {
+	if err := RequestJSON(ctx, s.client, "LIST", "auth/token/accessors", nil, &accessors); err != nil {
 		return err
 	}
 
@@ -116,7 +116,7 @@ func (s *clusterSetup) listOverlongAppsTokens(ctx context.Context, maxTTL int64)
 				Meta    map[string]string
 			}
 		}
-		err := requestJSON(ctx, s.client, http.MethodPost, "auth/token/lookup-accessor", map[string]string{"accessor": accessor}, &lookup)
+		err := RequestJSON(ctx, s.client, http.MethodPost, "auth/token/lookup-accessor", map[string]string{"accessor": accessor}, &lookup)
 		if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusBadRequest {
 			continue // it has just expired
 		}
@@ -131,15 +131,15 @@ func (s *clusterSetup) listOverlongAppsTokens(ctx context.Context, maxTTL int64)
 		}
 
 		account := token.Meta["service_account_namespace"] + "/" + token.Meta["service_account_name"]
-		s.complain(ansiYellow, fmt.Sprintf("A token of %s exceeds the maximum of the role apps, and is valid until %s. To revoke it, %s",
-			printable(account), token.Expires.Format(time.RFC3339), s.offerCommand("vault token revoke -accessor "+accessor)))
+		s.Warn(fmt.Sprintf("A token of %s exceeds the maximum of the role apps, and is valid until %s. To revoke it, %s",
+			Printable(account), token.Expires.Format(time.RFC3339), s.offerCommand("vault token revoke -accessor "+accessor)))
 	}
 	return nil
 }
 
 // offerCommand ends a sentence with a command that runs in this pod, where the owner is logged in.
 func (s *clusterSetup) offerCommand(command string) string {
-	namespace := cmp.Or(s.env("VAULT_K8S_NAMESPACE"), "vault")
-	pod := cmp.Or(s.env("VAULT_K8S_POD_NAME"), "vault-0")
+	namespace := cmp.Or(s.Env("VAULT_K8S_NAMESPACE"), "vault")
+	pod := cmp.Or(s.Env("VAULT_K8S_POD_NAME"), "vault-0")
 	return "copy this without the #|:\n\n    kubectl exec -n " + namespace + " " + pod + " -- " + command + "\n"
 }

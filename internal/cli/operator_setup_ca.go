@@ -16,7 +16,7 @@ func (k recoveryKit) addCA(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return usagef("Error reading the TLS CA for the kit: %w", err)
+		return Usagef("Error reading the TLS CA for the kit: %w", err)
 	}
 
 	k.secret[kitCAKey] = string(ca)

@@ -15,31 +15,31 @@ import (
 // testKitKeys fails if the password or the key shares in the kit's file do not work, or if it has neither.
 // It uses no login and no ceremony, so it cannot lock admin out, disturb a key holder, or leave a token behind.
 func (s *clusterSetup) testKitKeys(ctx context.Context) error {
-	keys, _ := parseKitKeys(string(s.file))
+	keys, _ := ParseKitKeys(string(s.file))
 	if keys.Password == "" && keys.Shares == nil {
-		return usagef("\nNobody can log in with this kit alone, because it has neither admin's password nor key shares. " +
+		return Usagef("\nNobody can log in with this kit alone, because it has neither admin's password nor key shares. " +
 			"Add them by hand.\nIf you keep them elsewhere, add them to a temporary copy of the kit, and check that.")
 	}
 
 	passwordProblem, err := s.testPassword(ctx, keys.Password)
 	if isUnknownRoute(err) {
-		s.complain(ansiYellow, "The kit's password was not tested. "+upgradeToTest)
+		s.Warn("The kit's password was not tested. " + upgradeToTest)
 	} else if err != nil {
-		return apiError("Error testing the kit's password", err)
+		return APIError("Error testing the kit's password", err)
 	}
 
 	sharesProblem, err := s.testShares(ctx, keys.Shares)
 	if isUnknownRoute(err) {
-		s.complain(ansiYellow, "The kit's key shares were not tested. "+upgradeToTest)
+		s.Warn("The kit's key shares were not tested. " + upgradeToTest)
 	} else if err != nil {
-		return apiError("Error testing the kit's key shares", err)
+		return APIError("Error testing the kit's key shares", err)
 	}
 
 	problems := slices.DeleteFunc([]string{passwordProblem, sharesProblem}, func(p string) bool { return p == "" })
 	if len(problems) == 0 {
 		return nil
 	}
-	return usagef("\nThe recovery kit has keys that do not work:\n\n  * %s\n\n"+
+	return Usagef("\nThe recovery kit has keys that do not work:\n\n  * %s\n\n"+
 		"Edit the kit by hand, and run this command again. Keep old shares for the snapshots from before a rekey.",
 		strings.Join(problems, "\n  * "))
 }
@@ -54,17 +54,17 @@ func isUnknownRoute(err error) bool {
 
 func (s *clusterSetup) testPassword(ctx context.Context, password string) (problem string, err error) {
 	if password == "" {
-		s.complain(ansiYellow, "No password was tested, because the kit has none.")
+		s.Warn("No password was tested, because the kit has none.")
 		return "", nil
 	}
 
 	var check struct{ Data struct{ Valid bool } }
-	err = requestJSON(ctx, s.client, http.MethodPost, adminUser+"/check-password", map[string]string{"password": password}, &check)
+	err = RequestJSON(ctx, s.client, http.MethodPost, adminUser+"/check-password", map[string]string{"password": password}, &check)
 	if err != nil {
 		return "", err
 	}
 	if !check.Data.Valid {
-		return fmt.Sprintf("Its password is not admin's. Write the current one after the last %q.", passwordLabel), nil
+		return fmt.Sprintf("Its password is not admin's. Write the current one after the last %q.", PasswordLabel), nil
 	}
 
 	fmt.Fprintln(s.Stderr, "The kit's password works.")
@@ -75,7 +75,7 @@ func (s *clusterSetup) testPassword(ctx context.Context, password string) (probl
 // Before an incomplete set, an invalid share may be a current one with a typo.
 func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem string, err error) {
 	if shares == nil {
-		s.complain(ansiYellow, "No key shares were tested, because the kit has none.")
+		s.Warn("No key shares were tested, because the kit has none.")
 		return "", nil
 	}
 
@@ -90,14 +90,14 @@ func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem
 	}
 	if quorum == nil {
 		return fmt.Sprintf("Its key shares are outdated, mistyped or too few: the cluster needs %d. "+
-			"Write the current ones below the last \"# %s\", each after a #.", status.T, sharesLabel), nil
+			"Write the current ones below the last \"# %s\", each after a #.", status.T, SharesLabel), nil
 	}
 
 	var invalid []string // positions
 	var current []string // without repetitions
 	invalidFollowsCurrent := false
 	for i, share := range shares {
-		isSame := func(other string) bool { return sameShare(share, other) }
+		isSame := func(other string) bool { return SameShare(share, other) }
 		valid := slices.ContainsFunc(quorum, isSame)
 		if !valid {
 			valid, err = s.checkShares(ctx, append([]string{share}, quorum[1:]...))
@@ -121,7 +121,7 @@ func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem
 			return text, nil
 		}
 
-		s.complain(ansiYellow, text+" They are a complete set, so move the old shares to a separate file.")
+		s.Warn(text + " They are a complete set, so move the old shares to a separate file.")
 		return "", nil
 	}
 
@@ -131,7 +131,7 @@ func (s *clusterSetup) testShares(ctx context.Context, shares []string) (problem
 
 // findQuorum returns shares with which "generate-root -all-keys" would succeed, or nil.
 func (s *clusterSetup) findQuorum(ctx context.Context, shares []string, threshold int) ([]string, error) {
-	for _, quorum := range candidateQuorums(shares, threshold) {
+	for _, quorum := range CandidateQuorums(shares, threshold) {
 		valid, err := s.checkShares(ctx, quorum)
 		if err != nil {
 			return nil, err
@@ -144,11 +144,11 @@ func (s *clusterSetup) findQuorum(ctx context.Context, shares []string, threshol
 }
 
 func (s *clusterSetup) checkShares(ctx context.Context, quorum []string) (valid bool, err error) {
-	if slices.ContainsFunc(quorum, func(share string) bool { return decodeKitShare(share) == nil }) {
+	if slices.ContainsFunc(quorum, func(share string) bool { return DecodeKitShare(share) == nil }) {
 		return false, nil // the server would refuse the request
 	}
 
 	var check struct{ Valid bool }
-	err = requestJSON(ctx, s.client, http.MethodPut, "sys/generate-root/check", map[string]any{"keys": quorum}, &check)
+	err = RequestJSON(ctx, s.client, http.MethodPut, "sys/generate-root/check", map[string]any{"keys": quorum}, &check)
 	return check.Valid, err
 }

@@ -6,9 +6,9 @@ import (
 )
 
 func TestCheckKitSaysWhatItDidNotTest(t *testing.T) {
-	const password = "# " + passwordLabel + " secret\n"
+	const password = "# " + PasswordLabel + " secret\n"
 	shares := "# Key shares:\n# " + strings.Repeat("a", 66) + "\n"
-	earlierRelease := clientOf(t, map[string]string{"sys/seal-status": `{"t":1,"n":1}`})
+	earlierRelease := ClientOf(t, map[string]string{"sys/seal-status": `{"t":1,"n":1}`})
 
 	for _, c := range []struct {
 		kit, want string
@@ -18,13 +18,13 @@ func TestCheckKitSaysWhatItDidNotTest(t *testing.T) {
 		{password + shares, "shares were not tested", 0},
 		{password, "No key shares were tested", 0},
 		{shares, "No password was tested", 0},
-		{"# " + passwordLabel + " " + unknownPassword, "neither", 1},
+		{"# " + PasswordLabel + " " + UnknownPassword, "neither", 1},
 	} {
 		var out strings.Builder
-		s := clusterSetup{call: &call{}, client: earlierRelease, file: kitFile(c.kit)}
+		s := clusterSetup{Call: &Call{}, client: earlierRelease, file: kitFile(c.kit)}
 		s.IO = IO{Stdout: &out, Stderr: &out}
 
-		code := report(s.IO, s.testKitKeys(t.Context()))
+		code := Report(s.IO, s.testKitKeys(t.Context()))
 		if code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "work") {
 			t.Errorf("%+v: got %d, %s", c, code, &out)
 		}

@@ -19,7 +19,7 @@ const (
 	adminUser = "auth/userpass/users/admin"
 	// Existing roles might name a policy "admin", and would get full control if it were created.
 	adminPolicy  = "strongroom-admin"
-	schedulePath = snapshotAutoPath + "config/recommended"
+	schedulePath = SnapshotAutoPath + "config/recommended"
 )
 
 // serverObject is something that "operator setup" creates.
@@ -59,7 +59,7 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 	if s.platform {
 		objects = append(objects, adminPolicyObject(), serverObject{"auth/kubernetes/role/platform", map[string]any{
 			"bound_service_account_names":      "vault-config",
-			"bound_service_account_namespaces": s.env("VAULT_K8S_NAMESPACE"),
+			"bound_service_account_namespaces": s.Env("VAULT_K8S_NAMESPACE"),
 			"audience":                         "strongroom",
 			"token_policies":                   adminPolicy,
 			"token_ttl":                        "1h",
@@ -69,10 +69,10 @@ func (s *clusterSetup) configure(ctx context.Context) error {
 	const incomplete = "%v\n\nThe set-up is incomplete. Keep the kit, correct the cause, and run this command again. " +
 		"After a change to the Secret, first restart the pods, one at a time"
 	if err := s.createMissing(ctx, objects...); err != nil {
-		return answerf(incomplete, err)
+		return Responsef(incomplete, err)
 	}
 	if err := s.configureBackups(ctx); err != nil {
-		return answerf(incomplete, err)
+		return Responsef(incomplete, err)
 	}
 	return s.configureApps(ctx)
 }
@@ -108,14 +108,14 @@ func (s *clusterSetup) configureBackups(ctx context.Context) error {
 			Reason string `json:"last_snapshot_error"`
 		}
 	}
-	if _, err := s.read(ctx, snapshotAutoPath+"status/recommended", &status); err != nil {
+	if _, err := s.read(ctx, SnapshotAutoPath+"status/recommended", &status); err != nil {
 		return err
 	}
 	if status.Data.Paused {
-		return answerf("The backup schedule is %s\n\n%s", printable(status.Data.Reason), sharedAdvice)
+		return Responsef("The backup schedule is %s\n\n%s", Printable(status.Data.Reason), sharedAdvice)
 	}
 
-	return s.write(ctx, snapshotAutoPath+"run/recommended", nil)
+	return s.write(ctx, SnapshotAutoPath+"run/recommended", nil)
 }
 
 // writeSchedule removes the schedule's own endpoint and credentials, unless the kit's cannot write.
@@ -137,7 +137,7 @@ func (s *clusterSetup) writeSchedule(ctx context.Context, settings map[string]an
 	if err := s.write(ctx, schedulePath, settings); err != nil {
 		return kitErr
 	}
-	s.complain(ansiYellow, "The schedule keeps its own endpoint and credentials, because the kit's cannot store a snapshot.")
+	s.Warn("The schedule keeps its own endpoint and credentials, because the kit's cannot store a snapshot.")
 	return nil
 }
 
@@ -189,7 +189,7 @@ func (s *clusterSetup) createMissing(ctx context.Context, objects ...serverObjec
 
 // read decodes the response into out, if path exists. The status of a missing mount is 400.
 func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bool, err error) {
-	err = requestJSON(ctx, s.client, http.MethodGet, path, nil, out)
+	err = RequestJSON(ctx, s.client, http.MethodGet, path, nil, out)
 	if err == nil {
 		return true, nil
 	}
@@ -199,10 +199,10 @@ func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bo
 			return false, nil
 		}
 	}
-	return false, apiError("Error reading "+path, err)
+	return false, APIError("Error reading "+path, err)
 }
 
 func (s *clusterSetup) write(ctx context.Context, path string, body any) error {
-	err := requestJSON(ctx, s.client, http.MethodPost, path, body, nil)
-	return apiError("Error writing "+path, err)
+	err := RequestJSON(ctx, s.client, http.MethodPost, path, body, nil)
+	return APIError("Error writing "+path, err)
 }

@@ -25,7 +25,7 @@ const (
 )
 
 func (s *clusterSetup) keysPath() (string, error) {
-	home, err := s.homeDir()
+	home, err := s.HomeDir()
 	return filepath.Join(home, keysFile), err
 }
 
@@ -51,7 +51,7 @@ func (s *clusterSetup) saveKeys(ctx context.Context) error {
 		return err
 	}
 
-	plain, err := json.Marshal(s.kit.kitKeys)
+	plain, err := json.Marshal(s.kit.KitKeys)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *clusterSetup) saveKeys(ctx context.Context) error {
 }
 
 // loadKeys returns the keys that saveKeys saved in this pod with the current token.
-func (s *clusterSetup) loadKeys(ctx context.Context) (keys kitKeys, found bool, err error) {
+func (s *clusterSetup) loadKeys(ctx context.Context) (keys KitKeys, found bool, err error) {
 	var stored struct{ Data struct{ Seed string } }
 	found, err = s.read(ctx, seedPath, &stored)
 	if !found {
@@ -79,7 +79,7 @@ func (s *clusterSetup) loadKeys(ctx context.Context) (keys kitKeys, found bool, 
 		return keys, false, nil
 	}
 	if err != nil {
-		return keys, false, usagef("Error reading the first run's keys: %w", err)
+		return keys, false, Usagef("Error reading the first run's keys: %w", err)
 	}
 
 	aead, err := s.keysCipher(stored.Data.Seed)
@@ -88,7 +88,7 @@ func (s *clusterSetup) loadKeys(ctx context.Context) (keys kitKeys, found bool, 
 	}
 	plain, err := aead.Open(nil, nil, box, nil)
 	if err != nil {
-		return keys, false, usagef("Cannot decrypt the first run's keys in %s. "+
+		return keys, false, Usagef("Cannot decrypt the first run's keys in %s. "+
 			"If you have the kit, delete that file and run this command again", path)
 	}
 

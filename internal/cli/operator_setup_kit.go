@@ -19,13 +19,13 @@ type recoveryKit struct {
 	header string // from the chart: the steps, and the manifest up to the Secret's data
 	secret map[string]string
 	bucket bucket.Config
-	kitKeys
+	KitKeys
 }
 
 func readKitHeader(dir string) (string, error) {
 	header, err := os.ReadFile(filepath.Join(dir, "config", "recovery-kit.yaml"))
 	if err != nil {
-		return "", usagef("Run this command in a server's pod, after installing the Helm chart with recommended=true: %w", err)
+		return "", Usagef("Run this command in a server's pod, after installing the Helm chart with recommended=true: %w", err)
 	}
 	return string(header), nil
 }
@@ -40,16 +40,16 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 	kit.secret = map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(dir, "recovery", "[^.]*")) // Kubernetes' own files start with a dot
 	if files == nil {
-		return kit, usagef("The recovery Secret is missing, and no pod can restart without it. " +
+		return kit, Usagef("The recovery Secret is missing, and no pod can restart without it. " +
 			"Apply your recovery kit, or wait a minute if you just created the Secret")
 	}
 	for _, file := range files {
 		value, err := os.ReadFile(file)
 		if err != nil {
-			return kit, usagef("Error reading the recovery Secret: %w", err)
+			return kit, Usagef("Error reading the recovery Secret: %w", err)
 		}
 		if !utf8.Valid(value) {
-			return kit, usagef("%s in the recovery Secret cannot be printed, because it is not text. Store a key in hexadecimal",
+			return kit, Usagef("%s in the recovery Secret cannot be printed, because it is not text. Store a key in hexadecimal",
 				filepath.Base(file))
 		}
 		kit.secret[filepath.Base(file)] = string(value)
@@ -57,14 +57,14 @@ func readKit(dir string, getenv func(string) string) (kit recoveryKit, err error
 
 	for _, name := range []string{"BACKUP_URL", "AWS_ENDPOINT_URL", "AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
 		if kit.secret[name] != getenv(name) {
-			return kit, usagef("The pod's %s differs from the recovery Secret's. Set it only in the Secret, and restart the pods "+
+			return kit, Usagef("The pod's %s differs from the recovery Secret's. Set it only in the Secret, and restart the pods "+
 				"as \"vault operator doctor\" advises", name)
 		}
 	}
 
 	kit.bucket, err = bucket.ParseURL(kit.secret["BACKUP_URL"])
 	if err != nil {
-		return kit, usagef("BACKUP_URL in the recovery Secret: %w", err)
+		return kit, Usagef("BACKUP_URL in the recovery Secret: %w", err)
 	}
 	return kit, kit.addCA(dir)
 }
@@ -76,21 +76,21 @@ const clearData = "data: null"
 func (k recoveryKit) render() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n---\n%s\nstringData:\n", strings.TrimSpace(k.header))
-	for _, name := range sortedKeys(k.secret) {
+	for _, name := range SortedKeys(k.secret) {
 		fmt.Fprintf(&b, "  %s: %+q\n", name, k.secret[name])
 	}
 	b.WriteString(clearData + " # kubectl apply removes all other keys, except with --server-side\n")
 
 	fmt.Fprintf(&b, "\n# Written on %s. After a rekey or a new password, edit it by hand.\n", time.Now().Format(time.DateOnly))
-	fmt.Fprintf(&b, "# %s %s\n", passwordLabel, cmp.Or(k.Password, unknownPassword))
+	fmt.Fprintf(&b, "# %s %s\n", PasswordLabel, cmp.Or(k.Password, UnknownPassword))
 
 	switch {
 	case k.Shares == nil:
-		fmt.Fprintf(&b, "# %s: (unchanged: write them here)\n", sharesLabel)
-	case k.otherThreshold:
-		fmt.Fprintf(&b, "# %s:\n", sharesLabel)
+		fmt.Fprintf(&b, "# %s: (unchanged: write them here)\n", SharesLabel)
+	case k.OtherThreshold:
+		fmt.Fprintf(&b, "# %s:\n", SharesLabel)
 	default:
-		fmt.Fprintf(&b, "# %s, of which you need any three:\n", sharesLabel)
+		fmt.Fprintf(&b, "# %s, of which you need any three:\n", SharesLabel)
 	}
 	for i, share := range k.Shares {
 		fmt.Fprintf(&b, "#   %d: %s\n", i+1, share)

@@ -17,7 +17,7 @@ func (s *clusterSetup) lock(ctx context.Context) (*os.File, error) {
 	tryLock := func() error {
 		err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return answerf("An earlier run in this pod has not finished. Keep the pod, and run this command again")
+			return Responsef("An earlier run in this pod has not finished. Keep the pod, and run this command again")
 		}
 		return nil // without support for locks, the server still initializes only once
 	}
@@ -33,13 +33,13 @@ func (s *clusterSetup) lock(ctx context.Context) (*os.File, error) {
 }
 
 // reloadTokenAndStatus notices if an earlier run initialized the cluster and logged in after this one started.
-func (s *clusterSetup) reloadTokenAndStatus(ctx context.Context) (*sealStatus, error) {
-	token, err := s.token()
+func (s *clusterSetup) reloadTokenAndStatus(ctx context.Context) (*SealStatus, error) {
+	token, err := s.Token()
 	if err != nil {
 		return nil, err
 	}
 	s.client.SetToken(token)
 
-	status, err := fetchStatus(ctx, s.client)
-	return status, apiError("The server is not ready", err)
+	status, err := FetchStatus(ctx, s.client)
+	return status, APIError("The server is not ready", err)
 }

@@ -16,7 +16,7 @@ const passKitAdvice = `Use "kubectl exec -i", and end the command with "< recove
 
 // readKitFile reads all of stdin before a kit is printed, because stdout may be the same file.
 func (s *clusterSetup) readKitFile(ctx context.Context) error {
-	if s.inIsDevice {
+	if s.InIsDevice {
 		return nil
 	}
 
@@ -24,17 +24,17 @@ func (s *clusterSetup) readKitFile(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 
-	content, err := s.readStdin(ctx)
+	content, err := s.ReadStdin(ctx)
 	if err != nil {
-		return usagef("Error reading the kit from stdin: %v. %s", err, passKitAdvice)
+		return Usagef("Error reading the kit from stdin: %v. %s", err, passKitAdvice)
 	}
-	if len(content) == maxTyped {
-		return usagef("The file on stdin is too large to be a recovery kit. %s", passKitAdvice)
+	if len(content) == MaxTyped {
+		return Usagef("The file on stdin is too large to be a recovery kit. %s", passKitAdvice)
 	}
 
 	text, err := usertext.Decode(content)
 	if err != nil {
-		return usagef("Error reading the kit from stdin: %w", err)
+		return Usagef("Error reading the kit from stdin: %w", err)
 	}
 	s.file = kitFile(usertext.Lines(text))
 	return nil
@@ -44,11 +44,11 @@ func (s *clusterSetup) readKitFile(ctx context.Context) error {
 func (s *clusterSetup) checkKitFile(initialized bool) error {
 	switch {
 	case s.rewriteKit && s.file.isBlank():
-		return usagef("-rewrite-kit found no kit on stdin. %s", passKitAdvice)
-	case s.checkKit && s.inIsDevice && initialized:
-		return usagef("-check-kit found no file on stdin. %s", passKitAdvice)
+		return Usagef("-rewrite-kit found no kit on stdin. %s", passKitAdvice)
+	case s.checkKit && s.InIsDevice && initialized:
+		return Usagef("-check-kit found no file on stdin. %s", passKitAdvice)
 	case !initialized && !s.file.isBlank():
-		return usagef("Nothing was initialized, because the kit's file is not empty, " +
+		return Usagef("Nothing was initialized, because the kit's file is not empty, " +
 			"but this cluster is, and its BACKUP_URL has no backup.\n" +
 			"To recover the kit's cluster, correct and apply the kit. For a new cluster, rename the file, and run this command again")
 	}
@@ -61,7 +61,7 @@ func (s *clusterSetup) resumeWithKit(ctx context.Context) (err error) {
 		return err
 	}
 
-	s.kit.kitKeys, _, err = s.loadKeys(ctx)
+	s.kit.KitKeys, _, err = s.loadKeys(ctx)
 	if err != nil {
 		return err
 	}
@@ -72,17 +72,17 @@ func (s *clusterSetup) resumeWithKit(ctx context.Context) (err error) {
 
 	// The verdict on the kit follows a failure too, because the pod's copy of the keys expires.
 	finishErr := s.finishWithoutKit(ctx)
-	code := report(s.IO, finishErr)
+	code := Report(s.IO, finishErr)
 	secretErr := s.compareKit()
 	keysErr := s.testKitKeys(ctx)
 	if secretErr != nil {
-		report(s.IO, keysErr)
+		Report(s.IO, keysErr)
 		return secretErr
 	}
 	if keysErr != nil {
 		return keysErr
 	}
-	return silent(code)
+	return Silent(code)
 }
 
 func (s *clusterSetup) finishWithoutKit(ctx context.Context) error {
@@ -106,33 +106,33 @@ func (s *clusterSetup) recreateAdmin(ctx context.Context) error {
 	}
 
 	s.kit.Password = rand.Text()
-	addition := fmt.Sprintf("\n# This replaces the password above.\n# %s %s\n", passwordLabel, s.kit.Password)
+	addition := fmt.Sprintf("\n# This replaces the password above.\n# %s %s\n", PasswordLabel, s.kit.Password)
 	if _, err := fmt.Fprint(s.Stdout, addition); err != nil {
-		return apiError("Error writing the kit", err)
+		return APIError("Error writing the kit", err)
 	}
 	s.file += kitFile(addition)
 
-	s.complain(ansiYellow, "The user admin was missing. Its new password is at the end of the kit.")
+	s.Warn("The user admin was missing. Its new password is at the end of the kit.")
 	return s.ensureAdmin(ctx)
 }
 
 func (s *clusterSetup) compareKit() error {
 	if problems := s.file.problems(s.kit); problems != nil {
-		return usagef("\nThe recovery kit needs an update:\n\n  * %s\n\nIf you edited it, apply it, and wait two minutes. Otherwise, %s",
+		return Usagef("\nThe recovery kit needs an update:\n\n  * %s\n\nIf you edited it, apply it, and wait two minutes. Otherwise, %s",
 			strings.Join(problems, "\n  * "), s.rewriteAdvice())
 	}
 
 	fmt.Fprintln(s.Stderr, "\nThe kit's Secret is current, so no kit was added.")
 	s.warnOfMissingKeys(s.file.keys(s.kit))
 	if !s.file.hasCurrentSteps(s.kit) {
-		s.complain(ansiYellow, "Its recovery steps differ from this installation's. To update them, "+s.rewriteAdvice())
+		s.Warn("Its recovery steps differ from this installation's. To update them, " + s.rewriteAdvice())
 	}
 	return nil
 }
 
 func (s *clusterSetup) rewriteAdvice() string {
-	namespace := cmp.Or(s.env("VAULT_K8S_NAMESPACE"), "vault")
-	pod := cmp.Or(s.env("VAULT_K8S_POD_NAME"), "vault-0")
+	namespace := cmp.Or(s.Env("VAULT_K8S_NAMESPACE"), "vault")
+	pod := cmp.Or(s.Env("VAULT_K8S_POD_NAME"), "vault-0")
 	return "rewrite it as one kit that keeps its password and key shares. Copy this without the #|:\n\n    " +
 		doctor.RewriteKitCommand(namespace, pod)
 }
@@ -146,18 +146,18 @@ func (s *clusterSetup) printRewrittenKit(ctx context.Context) error {
 		}
 	}
 
-	s.kit.kitKeys = s.file.keys(s.kit)
+	s.kit.KitKeys = s.file.keys(s.kit)
 	if err := s.printKit(); err != nil {
 		return err
 	}
 
-	s.warnOfMissingKeys(s.kit.kitKeys)
-	if _, conflict := parseKitKeys(string(s.file)); conflict {
-		s.complain(ansiYellow, "WARNING! The old file has several different passwords or lists of shares. "+
+	s.warnOfMissingKeys(s.kit.KitKeys)
+	if _, conflict := ParseKitKeys(string(s.file)); conflict {
+		s.Warn("WARNING! The old file has several different passwords or lists of shares. " +
 			"The new kit has only the last, so test them.")
 	}
 	if s.file.hasOtherUnsealKey(s.kit) {
-		s.complain(ansiYellow, "WARNING! The old kit has another UNSEAL_KEY. Keep it for its backups. "+
+		s.Warn("WARNING! The old kit has another UNSEAL_KEY. Keep it for its backups. " +
 			"It may be another cluster's, so test the new kit's password and shares.")
 	}
 
@@ -165,11 +165,11 @@ func (s *clusterSetup) printRewrittenKit(ctx context.Context) error {
 	return nil
 }
 
-func (s *clusterSetup) warnOfMissingKeys(keys kitKeys) {
+func (s *clusterSetup) warnOfMissingKeys(keys KitKeys) {
 	if keys.Password == "" {
-		s.complain(ansiYellow, "The kit lacks admin's password. Add it by hand.")
+		s.Warn("The kit lacks admin's password. Add it by hand.")
 	}
 	if keys.Shares == nil {
-		s.complain(ansiYellow, "The kit lacks the key shares. Add them by hand.")
+		s.Warn("The kit lacks the key shares. Add them by hand.")
 	}
 }

@@ -17,36 +17,36 @@ import (
 
 const snapshotPath = "sys/storage/raft/snapshot"
 
-func snapshotGroup() *command {
-	return &command{
-		name: "snapshot", synopsis: "Save, restore and inspect snapshots",
-		help: "A snapshot contains all of a cluster's data. The data stays encrypted, exactly as in storage.",
-		sub:  []*command{snapshotBackupCommand(), snapshotDiffCommand(), snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
+func SnapshotGroup() *Command {
+	return &Command{
+		Name: "snapshot", Synopsis: "Save, restore and inspect snapshots",
+		Help: "A snapshot contains all of a cluster's data. The data stays encrypted, exactly as in storage.",
+		Sub:  []*Command{snapshotBackupCommand(), snapshotDiffCommand(), snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
 	}
 }
 
-func snapshotSaveCommand() *command {
-	return &command{
-		name: "save", synopsis: "Save a snapshot of the cluster to a file", activity: "Saving the snapshot", status: statusAlways,
-		usage: "[options] FILE", min: 1, max: 1, output: formatted,
-		help: `
+func snapshotSaveCommand() *Command {
+	return &Command{
+		Name: "save", Synopsis: "Save a snapshot of the cluster to a file", Activity: "Saving the snapshot", Status: StatusAlways,
+		Usage: "[options] FILE", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Saves all of the cluster's data to a file. The data stays encrypted, exactly as in storage. The file appears only
 after the whole snapshot has been downloaded and checked. An existing file with that name is replaced. If FILE is
 a pipe, such as /dev/stdout, nothing is written to it until the whole snapshot has been checked.
 
     $ {cmd} backup.snap`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			if isBucketURL(c.args[0]) {
-				return usagef("This command saves only to a file. To have the server upload snapshots to a bucket on a schedule, see \"vault path-help sys/storage/raft/snapshot-auto/config/NAME\"")
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			if isBucketURL(c.Args[0]) {
+				return Usagef("This command saves only to a file. To have the server upload snapshots to a bucket on a schedule, see \"vault path-help sys/storage/raft/snapshot-auto/config/NAME\"")
 			}
-			if c.options.curl || c.options.policy { // the client library cannot describe its streaming requests
+			if c.Options.Curl || c.Options.Policy { // the client library cannot describe its streaming requests
 				_, err := client.Logical().ReadWithContext(ctx, snapshotPath)
 				return err
 			}
-			return saveSnapshot(c.args[0], func(w io.Writer) error {
-				defer c.statusLine.set("Checking the snapshot")
-				w = io.MultiWriter(w, c.statusLine.counter("Saving the snapshot", 0))
-				return apiError("Error taking the snapshot", client.Sys().RaftSnapshotWithContext(ctx, w))
+			return saveSnapshot(c.Args[0], func(w io.Writer) error {
+				defer c.StatusLine.Set("Checking the snapshot")
+				w = io.MultiWriter(w, c.StatusLine.Counter("Saving the snapshot", 0))
+				return APIError("Error taking the snapshot", client.Sys().RaftSnapshotWithContext(ctx, w))
 			})
 		}),
 	}
@@ -59,24 +59,24 @@ func saveSnapshot(name string, take func(io.Writer) error) error {
 			return err
 		}
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return usagef("Error checking the snapshot: %w", err)
+			return Usagef("Error checking the snapshot: %w", err)
 		}
 		if _, err := snapshot.Check(file, nil); err != nil && !ofAnother(file) {
-			return answerf("Error checking the snapshot, so it was not saved: %w", err)
+			return Responsef("Error checking the snapshot, so it was not saved: %w", err)
 		}
 		return nil
 	}
 	if info, err := os.Stat(name); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
 		return saveToPipe(name, fill)
 	}
-	return saveFile(name, "snapshot", fill)
+	return SaveFile(name, "snapshot", fill)
 }
 
 // saveToPipe has fill write a temporary file, and copies that to the pipe. The reader gets nothing if fill fails.
 func saveToPipe(name string, fill func(*os.File) error) error {
 	pipe, err := os.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {
-		return usagef("Error saving the snapshot: %w", err)
+		return Usagef("Error saving the snapshot: %w", err)
 	}
 	defer pipe.Close()
 	spool, err := unnamedTempFile()
@@ -91,7 +91,7 @@ func saveToPipe(name string, fill func(*os.File) error) error {
 		_, err = io.Copy(pipe, spool)
 	}
 	if err != nil {
-		return usagef("Error saving the snapshot: %w", err)
+		return Usagef("Error saving the snapshot: %w", err)
 	}
 	return nil
 }
@@ -119,45 +119,45 @@ type keyStats struct {
 	Size  int64 // bytes of all values
 }
 
-func snapshotInspectCommand() *command {
-	return &command{
-		name: "inspect", synopsis: "Summarize the contents of a snapshot", activity: "Reading the snapshot",
-		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
-		help: `
+func snapshotInspectCommand() *Command {
+	return &Command{
+		Name: "inspect", Synopsis: "Summarize the contents of a snapshot", Activity: "Reading the snapshot",
+		Usage: "[options] FILE|s3://BUCKET/PREFIX", Min: 1, Max: 1, Output: Local,
+		Help: `
 Checks a snapshot's checksums, and prints the number and size of its records by key prefix. The command needs no
 server and no unseal key, and decrypts nothing. To check that every record decrypts, use 'snapshot verify'.
 
     $ {cmd} -depth=3 backup.snap
     $ {cmd} s3://backups/vault`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			details := f.Bool("details", true, "Print the number and size of the records for each key prefix.")
 			depth := f.Int("depth", 2, "Number of path segments to group the storage keys by.")
 			filter := f.String("filter", "", "Count only the storage keys that begin with this prefix.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if err := useFormat(c); err != nil {
 					return err
 				}
 				if *depth < 1 {
-					return usagef("-depth must be at least 1")
+					return Usagef("-depth must be at least 1")
 				}
 				source, err := openSnapshot(ctx, c, selection)
 				if err != nil {
 					return err
 				}
 				defer source.Close()
-				found, err := inspectSnapshot(io.TeeReader(source.file, c.statusLine.counter("Reading the snapshot", source.size)), *depth, *filter)
+				found, err := inspectSnapshot(io.TeeReader(source.file, c.StatusLine.Counter("Reading the snapshot", source.size)), *depth, *filter)
 				if err != nil {
 					if ofAnother(source.file) {
-						return usagef(foreignSnapshotAdvice)
+						return Usagef(foreignSnapshotAdvice)
 					}
-					return usagef("Error reading the snapshot: %w", err)
+					return Usagef("Error reading the snapshot: %w", err)
 				}
 				if !*details {
 					found.Stats = nil
 				}
-				return c.print(found, func() string { return found.table(*details) })
+				return c.Print(found, func() string { return found.table(*details) })
 			}
 		},
 	}
@@ -197,17 +197,17 @@ func inspectSnapshot(file io.Reader, depth int, filter string) (*inspection, err
 
 func (i *inspection) table(details bool) string {
 	m := i.Meta
-	text := columns([]string{
-		row("ID", m.ID), row("Size", m.Size), row("Index", m.Index), row("Term", m.Term), row("Version", m.Version),
-		row("Created", m.Created.Format(time.RFC3339)), row("Cluster Name", m.ClusterName), row("Cluster ID", m.ClusterID), row("Server Version", m.ServerVersion),
+	text := Columns([]string{
+		Row("ID", m.ID), Row("Size", m.Size), Row("Index", m.Index), Row("Term", m.Term), Row("Version", m.Version),
+		Row("Created", m.Created.Format(time.RFC3339)), Row("Cluster Name", m.ClusterName), Row("Cluster ID", m.ClusterID), Row("Server Version", m.ServerVersion),
 	})
 	if !details {
 		return text
 	}
-	rows := []string{row("Key Name", "Count", "Size")}
+	rows := []string{Row("Key Name", "Count", "Size")}
 	for _, s := range i.Stats {
-		rows = append(rows, row(s.Name, s.Count, byteSize(s.Size)))
+		rows = append(rows, Row(s.Name, s.Count, ByteSize(s.Size)))
 	}
-	rows = append(rows, row("----", "----", "----"), row("Total", i.TotalCount, byteSize(i.TotalSize)))
-	return text + "\n\n" + table(rows)
+	rows = append(rows, Row("----", "----", "----"), Row("Total", i.TotalCount, ByteSize(i.TotalSize)))
+	return text + "\n\n" + Table(rows)
 }

@@ -15,29 +15,29 @@ type backupResult struct {
 	Error string `json:"error,omitempty"`
 }
 
-func snapshotBackupCommand() *command {
-	return &command{
-		name: "backup", synopsis: "Take a schedule's snapshot now, and wait for it", activity: "Backing up", status: statusEarly,
-		usage: "[options] [NAME]", max: 1, output: formatted,
-		help: `
+func snapshotBackupCommand() *Command {
+	return &Command{
+		Name: "backup", Synopsis: "Take a schedule's snapshot now, and wait for it", Activity: "Backing up", Status: StatusEarly,
+		Usage: "[options] [NAME]", Max: 1, Output: Formatted,
+		Help: `
 Has the server take a snapshot for the schedule NAME, or for every schedule, and waits until the snapshot is stored
 and verified. The snapshot contains every write that was acknowledged before the command started. The exit code is 2
 if a snapshot fails, or if there is no schedule.
 
     $ {cmd}
     $ {cmd} offsite`,
-		setup: noFlags(runBackup),
+		Setup: NoFlags(runBackup),
 	}
 }
 
-func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
+func runBackup(ctx context.Context, c *Call, client *api.Client) (err error) {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	client.SetClientTimeout(0)                                           // the server's max_request_duration applies
 	client.ClearNamespace()                                              // the schedules are in the root namespace
 
-	names := c.args
+	names := c.Args
 	if len(names) == 0 {
-		alsoNeeds(c, snapshotAutoPath+"run/*", "update", "sudo")
+		AlsoNeeds(c, SnapshotAutoPath+"run/*", "update", "sudo")
 		names, err = listSchedules(ctx, client)
 		if err != nil {
 			return err
@@ -45,37 +45,37 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	}
 	switch {
 	case len(names) == 0:
-		return answerf("This cluster has no snapshot schedule, so nothing was backed up. "+
-			"To create one, see \"vault path-help %sconfig/NAME\"", snapshotAutoPath)
-	case cleanPath(strings.TrimSpace(names[0])) == "":
-		return usagef("NAME is empty: name a schedule, or leave the argument out")
+		return Responsef("This cluster has no snapshot schedule, so nothing was backed up. "+
+			"To create one, see \"vault path-help %sconfig/NAME\"", SnapshotAutoPath)
+	case CleanPath(strings.TrimSpace(names[0])) == "":
+		return Usagef("NAME is empty: name a schedule, or leave the argument out")
 	}
 
 	results := make([]backupResult, len(names))
 	var failures []error
 	for i, name := range names {
 		results[i].Name = name
-		secret, err := client.Logical().WriteWithContext(ctx, snapshotAutoPath+"run/"+name, nil)
-		if c.options.curl || c.options.policy {
+		secret, err := client.Logical().WriteWithContext(ctx, SnapshotAutoPath+"run/"+name, nil)
+		if c.Options.Curl || c.Options.Policy {
 			return err // holds the intercepted request
 		}
 
 		results[i].URL, err = backupURL(secret, err)
 		if err != nil {
 			results[i].Error = err.Error()
-			failures = append(failures, apiError("Error backing up with the schedule "+name, err))
+			failures = append(failures, APIError("Error backing up with the schedule "+name, err))
 			continue
 		}
 
-		c.success("The schedule %s stored a snapshot: %s", name, printable(results[i].URL))
-		c.warnings(secret.Warnings)
+		c.Success("The schedule %s stored a snapshot: %s", name, Printable(results[i].URL))
+		c.Warnings(secret.Warnings)
 	}
 
-	if !c.isTable() {
-		failures = append(failures, c.print(results, nil))
+	if !c.IsTable() {
+		failures = append(failures, c.Print(results, nil))
 	}
 	if err := errors.Join(failures...); err != nil {
-		return answerf("%v", err)
+		return Responsef("%v", err)
 	}
 	return nil
 }
@@ -94,12 +94,12 @@ func backupURL(secret *api.Secret, err error) (string, error) {
 }
 
 func listSchedules(ctx context.Context, client *api.Client) ([]string, error) {
-	secret, err := client.Logical().ListWithContext(ctx, snapshotAutoPath+"config")
+	secret, err := client.Logical().ListWithContext(ctx, SnapshotAutoPath+"config")
 	if err != nil {
-		return nil, apiError("Error listing the snapshot schedules", err)
+		return nil, APIError("Error listing the snapshot schedules", err)
 	}
 	if secret == nil {
 		return nil, nil
 	}
-	return texts(secret.Data["keys"]), nil
+	return Strings(secret.Data["keys"]), nil
 }

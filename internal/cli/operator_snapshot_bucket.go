@@ -23,18 +23,18 @@ type snapshotBucket struct {
 }
 
 // openBucket checks the URL and the flags. It sends no request.
-func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) {
-	if dir, ok := strings.CutPrefix(c.args[0], offsite.FileScheme); ok && isCatalogURL(c.args[0]) {
+func openBucket(c *Call, selection *snapshotSelection) (*snapshotBucket, error) {
+	if dir, ok := strings.CutPrefix(c.Args[0], offsite.FileScheme); ok && isCatalogURL(c.Args[0]) {
 		if _, err := os.ReadDir(dir); err != nil {
-			return nil, usagef("Error opening the directory: %w", err)
+			return nil, Usagef("Error opening the directory: %w", err)
 		}
 		query, err := selection.query(c, time.Now())
 		return &snapshotBucket{Catalog: offsite.OpenDirectory(dir), query: query}, err
 	}
 
-	config, err := bucket.ParseURL(c.args[0])
+	config, err := bucket.ParseURL(c.Args[0])
 	if err != nil {
-		return nil, usagef("Invalid bucket URL: %w", err)
+		return nil, Usagef("Invalid bucket URL: %w", err)
 	}
 	if strings.HasSuffix(config.Prefix, ".snap") {
 		if err := selection.rejectFlags(c); err != nil {
@@ -48,46 +48,46 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 		return nil, err
 	}
 
-	config.Getenv = c.env
+	config.Getenv = c.Env
 	config, err = bucket.FromEnv(config)
 	if err != nil {
-		return nil, usagef("Error in the AWS_* variables: %w", err)
+		return nil, Usagef("Error in the AWS_* variables: %w", err)
 	}
 	b.assumesAmazon = config.Endpoint == ""
 
 	b.Catalog, err = offsite.Open(config)
 	if err != nil {
-		return nil, usagef("Error in the AWS_* variables: %w", err)
+		return nil, Usagef("Error in the AWS_* variables: %w", err)
 	}
 	return b, nil
 }
 
 // query parses the flags, and prints how it interpreted -at. It rejects an empty flag, which is usually an unset shell variable.
-func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error) {
+func (s *snapshotSelection) query(c *Call, now time.Time) (offsite.Query, error) {
 	q := offsite.Query{ClusterID: strings.TrimSpace(s.clusterID)}
-	if c.given("cluster-id") && q.ClusterID == "" {
-		return q, usagef("-cluster-id is empty: give an ID that \"snapshot list\" shows, or leave the flag out")
+	if c.Given("cluster-id") && q.ClusterID == "" {
+		return q, Usagef("-cluster-id is empty: give an ID that \"snapshot list\" shows, or leave the flag out")
 	}
-	if !c.given("at") {
+	if !c.Given("at") {
 		return q, nil
 	}
 
-	at, zoneAssumed, err := parseAt(s.at, now)
+	at, zoneAssumed, err := ParseAt(s.at, now)
 	if err != nil {
-		return q, usagef("Invalid -at %q: %w", s.at, err)
+		return q, Usagef("Invalid -at %q: %w", s.at, err)
 	}
-	understood := formatTime(at)
+	understood := FormatTime(at)
 	if zoneAssumed {
 		understood += fmt.Sprintf(" (%s, assuming this machine's time zone)", at.Format("2006-01-02 15:04:05 MST"))
 	}
 
 	// A wrong time zone would otherwise select the newest snapshot, which has the damage that the user wants to undo.
 	if at.After(now.Add(time.Minute)) {
-		return q, usagef("-at is in the future: %s. It is %s now. "+
-			"Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
+		return q, Usagef("-at is in the future: %s. It is %s now. "+
+			"Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, FormatTime(now))
 	}
 	if at.Unix() <= 0 { // the zero time would mean no limit
-		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
+		return q, Usagef("Invalid -at %q: no snapshot is that old", s.at)
 	}
 
 	fmt.Fprintf(c.Stderr, "Looking for the newest snapshot taken at or before %s.\n", understood)
@@ -97,19 +97,19 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 
 // describeError describes a bucket error. It does not wrap err, because the hints about VAULT_ADDR do not apply.
 func (b *snapshotBucket) describeError(attempt string, err error) error {
-	text := printable(err.Error())
+	text := Printable(err.Error())
 	pathErr, isPathErr := errors.AsType[*fs.PathError](err)
 
 	switch {
 	case errors.Is(err, context.Canceled):
-		return usagef("%s: interrupted. Nothing was changed", attempt)
+		return Usagef("%s: interrupted. Nothing was changed", attempt)
 	case isPathErr && pathErr.Op == "write":
-		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
+		return Usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
 	case b.assumesAmazon && !isSelectionError(err):
 		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. " +
 			"Set this variable if you use Cloudflare R2 or another provider."
 	}
-	return answerf("%s: %s", attempt, text)
+	return Responsef("%s: %s", attempt, text)
 }
 
 // isSelectionError reports whether the bucket is readable, but has no single, intact snapshot that matches the query.
@@ -119,19 +119,19 @@ func isSelectionError(err error) bool {
 }
 
 // warnSkipped names the snapshots that the selection ignored, but that the user may want instead.
-func warnSkipped(c *call, chosen offsite.Snapshot) {
+func warnSkipped(c *Call, chosen offsite.Snapshot) {
 	if url := chosen.Newer; url != "" {
-		c.complain(ansiYellow, "WARNING! A restore ignores a snapshot that may be newer, because it has no upload receipt. "+
-			"To use it, pass its URL: "+printable(url))
+		c.Warn("WARNING! A restore ignores a snapshot that may be newer, because it has no upload receipt. " +
+			"To use it, pass its URL: " + Printable(url))
 	}
 	if url := chosen.Skipped; url != "" {
-		c.complain(ansiYellow, "WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. "+
-			"For another cluster's newest snapshot, pass -cluster-id. To use this one, pass its URL: "+printable(url))
+		c.Warn("WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. " +
+			"For another cluster's newest snapshot, pass -cluster-id. To use this one, pass its URL: " + Printable(url))
 	}
 }
 
 // downloadSnapshot selects and downloads a snapshot. It returns only a complete, verified download.
-func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (_ *snapshotSource, err error) {
+func downloadSnapshot(ctx context.Context, c *Call, selection *snapshotSelection) (_ *snapshotSource, err error) {
 	b, err := openBucket(c, selection)
 	if err != nil {
 		return nil, err
@@ -140,16 +140,16 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 
 	chosen, err := b.Select(ctx, b.query)
 	if copies, ok := errors.AsType[*offsite.CopiesError](err); ok {
-		return nil, answerf("Error choosing a snapshot: %s", describeCopies(c, err.Error(), copies.Choices))
+		return nil, Responsef("Error choosing a snapshot: %s", describeCopies(c, err.Error(), copies.Choices))
 	}
 	if err != nil {
 		return nil, b.describeError("Error choosing a snapshot", err)
 	}
 
-	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
+	fmt.Fprintf(c.Stderr, "Using %s\n", Printable(chosen.URL))
 	if !chosen.Created.IsZero() {
 		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n",
-			chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
+			chosen.ClusterID, FormatTime(chosen.Created), FormatAge(time.Since(chosen.Created)))
 	}
 	if chosen.Deleted() {
 		fmt.Fprintln(c.Stderr, "This snapshot was deleted, but the bucket still has it behind a delete marker.")
@@ -170,16 +170,16 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 		}
 	}()
 
-	progress := newProgress(c.IO, "Downloading", max(0, chosen.Size), false)
+	progress := NewProgress(c.IO, "Downloading", max(0, chosen.Size), false)
 	if err := b.Download(ctx, chosen, io.MultiWriter(file, progress), nil); err != nil {
-		progress.stop()
+		progress.Stop()
 		return nil, b.describeError("Error downloading the snapshot", err)
 	}
-	progress.finish("")
+	progress.Finish("")
 
 	size, err := checkDownload(file, chosen)
 	if err != nil {
-		return nil, answerf("Error checking the download: %w", err)
+		return nil, Responsef("Error checking the download: %w", err)
 	}
 	return &snapshotSource{name: chosen.URL, file: file, size: size, seekable: true, downloaded: true, dated: !chosen.Created.IsZero()}, nil
 }

@@ -11,9 +11,9 @@ import (
 
 // describeCopies returns the refusal to choose between copies of a cluster.
 // For the commands that lead to a restore, it adds a command for each choice. They are comments, so that pasting all runs none.
-func describeCopies(c *call, refusal string, choices []offsite.Snapshot) string {
-	lines := []string{printable(refusal)}
-	if name := c.words[len(c.words)-1]; name != "restore" && name != "list" {
+func describeCopies(c *Call, refusal string, choices []offsite.Snapshot) string {
+	lines := []string{Printable(refusal)}
+	if name := c.Words[len(c.Words)-1]; name != "restore" && name != "list" {
 		return lines[0]
 	}
 
@@ -21,16 +21,16 @@ func describeCopies(c *call, refusal string, choices []offsite.Snapshot) string 
 	kept := []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
 		"force", "tls-server-name", "tls-skip-verify"}
 	command := "vault operator raft snapshot restore"
-	c.flags.Visit(func(f *flag.Flag) {
+	c.Flags.Visit(func(f *flag.Flag) {
 		if slices.Contains(kept, f.Name) {
-			command += " -" + f.Name + "=" + quote(f.Value.String())
+			command += " -" + f.Name + "=" + ShellQuote(f.Value.String())
 		}
 	})
 
 	lines = append(lines, "", "To list the secrets that differ:", "#   "+doctor.DiffCommand(choices[0].URL, choices[1].URL))
 	lines = append(lines, "To choose, run one of these commands without its #:")
 	for _, s := range choices {
-		lines = append(lines, "#   "+command+" "+quote(printable(s.URL)))
+		lines = append(lines, "#   "+command+" "+ShellQuote(Printable(s.URL)))
 	}
 	lines = append(lines, "If the server waits in a restore block, set that block's url instead (with Helm, server.restore.url).")
 	return strings.Join(lines, "\n")

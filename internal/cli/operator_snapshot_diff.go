@@ -33,17 +33,17 @@ Nor is an entity with only a generated name and one alias: a login creates those
 // podConfig is the configuration that the chart starts a server with.
 const podConfig = "/tmp/storageconfig.hcl"
 
-func snapshotDiffCommand() *command {
-	return &command{
-		name: "diff", synopsis: "List the secrets that differ between two snapshots",
-		activity: "Comparing the snapshots", status: statusEarly,
-		usage: "[options] A B", min: 2, max: 2, output: local,
-		help: snapshotDiffHelp,
-		setup: func(f *flag.FlagSet) action {
+func snapshotDiffCommand() *Command {
+	return &Command{
+		Name: "diff", Synopsis: "List the secrets that differ between two snapshots",
+		Activity: "Comparing the snapshots", Status: StatusEarly,
+		Usage: "[options] A B", Min: 2, Max: 2, Output: Local,
+		Help: snapshotDiffHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			keys := declareSnapshotKeys(f)
 			useFormat := declareLocalFormat(f)
 
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if err := useFormat(c); err != nil {
 					return err
 				}
@@ -70,12 +70,12 @@ type comparedSnapshot struct {
 	DamagedRecords int       `json:"damaged_records"`
 }
 
-func diffSnapshots(ctx context.Context, c *call, keys *snapshotKeys) error {
+func diffSnapshots(ctx context.Context, c *Call, keys *snapshotKeys) error {
 	var names [2]string
 	var snaps [2]*verify.Snapshot
 	for i := range snaps {
 		one := *c
-		one.args = c.args[i : i+1]
+		one.Args = c.Args[i : i+1]
 		source, err := openSnapshot(ctx, &one, &snapshotSelection{})
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ func diffSnapshots(ctx context.Context, c *call, keys *snapshotKeys) error {
 		names[i] = source.name
 		snaps[i], err = verify.Open(ctx, source.file)
 		if err != nil {
-			return verifyError(fmt.Errorf("%s: %w", printable(source.name), err))
+			return verifyError(fmt.Errorf("%s: %w", Printable(source.name), err))
 		}
 	}
 
@@ -104,22 +104,22 @@ func diffSnapshots(ctx context.Context, c *call, keys *snapshotKeys) error {
 		return comparedSnapshot{name, r.Created, r.ClusterID, r.DamagedRecords}
 	}
 	result := snapshotDiff{describe(names[0], diff.A), describe(names[1], diff.B), diff}
-	if err := c.print(result, func() string { return result.table(nameFormat(printable).on(c.OutIsTerminal)) }); err != nil {
+	if err := c.Print(result, func() string { return result.table(NameFormat(Printable).On(c.OutIsTerminal)) }); err != nil {
 		return err
 	}
 
 	for _, s := range []comparedSnapshot{result.A, result.B} {
 		if s.DamagedRecords > 0 {
-			c.complain(ansiYellow, fmt.Sprintf("\nWARNING! %s has %s, so the comparison may be incomplete. \"snapshot verify\" lists them.",
-				printable(s.Snapshot), countOf(s.DamagedRecords, "damaged record")))
+			c.Warn(fmt.Sprintf("\nWARNING! %s has %s, so the comparison may be incomplete. \"snapshot verify\" lists them.",
+				Printable(s.Snapshot), CountOf(s.DamagedRecords, "damaged record")))
 		}
 	}
 	return nil
 }
 
 // serverConfig returns the configuration of the server in this pod, or "".
-func serverConfig(c *call) string {
-	if c.env("VAULT_K8S_POD_NAME") == "" {
+func serverConfig(c *Call) string {
+	if c.Env("VAULT_K8S_POD_NAME") == "" {
 		return ""
 	}
 	if _, err := os.Stat(podConfig); err != nil {
@@ -129,17 +129,17 @@ func serverConfig(c *call) string {
 }
 
 // unsealPair tries the auto seals in serverConfig, unless the user has supplied keys. Then it uses, or asks for, the user's keys.
-func unsealPair(ctx context.Context, c *call, a, b *verify.Snapshot, keys *snapshotKeys, serverConfig string) error {
+func unsealPair(ctx context.Context, c *Call, a, b *verify.Snapshot, keys *snapshotKeys, serverConfig string) error {
 	hasAutoSeal := a.Seal.Auto() || b.Seal.Auto()
 	canUseServerSeal := serverConfig != "" && hasAutoSeal
-	if canUseServerSeal && !c.given("key-file", "config") {
+	if canUseServerSeal && !c.Given("key-file", "config") {
 		err := verify.UnsealBoth(ctx, a, b, func(snap *verify.Snapshot) error { return unsealWithAnySeal(ctx, c, snap, serverConfig) })
 		if err == nil {
 			return nil
 		}
 
 		reason, _, _ := strings.Cut(err.Error(), "\n")
-		c.complain(ansiYellow, "This server's seal does not decrypt the snapshots. "+reason)
+		c.Warn("This server's seal does not decrypt the snapshots. " + reason)
 	}
 
 	return verify.UnsealBoth(ctx, a, b, func(snap *verify.Snapshot) error {
@@ -148,11 +148,11 @@ func unsealPair(ctx context.Context, c *call, a, b *verify.Snapshot, keys *snaps
 	})
 }
 
-func (d snapshotDiff) table(format nameFormat) string {
-	parts := []string{table([]string{
-		row("Side", "Created", "Snapshot"),
-		row("A", formatTime(d.A.Created), printable(d.A.Snapshot)),
-		row("B", formatTime(d.B.Created), printable(d.B.Snapshot)),
+func (d snapshotDiff) table(format NameFormat) string {
+	parts := []string{Table([]string{
+		Row("Side", "Created", "Snapshot"),
+		Row("A", FormatTime(d.A.Created), Printable(d.A.Snapshot)),
+		Row("B", FormatTime(d.B.Created), Printable(d.B.Snapshot)),
 	})}
 
 	differences := map[string]string{
@@ -163,25 +163,25 @@ func (d snapshotDiff) table(format nameFormat) string {
 		verify.MoreVersionsInB: "same value, more versions in B",
 		verify.MetadataDiffers: "same value, other metadata or history",
 	}
-	secrets := []string{row("Namespace", "Mount", "Secret", "Difference", "A", "B")}
+	secrets := []string{Row("Namespace", "Mount", "Secret", "Difference", "A", "B")}
 	for _, s := range d.Secrets {
-		secrets = append(secrets, row(format(cmp.Or(s.Namespace, "root")), format(s.Mount), format(s.Path),
+		secrets = append(secrets, Row(format(cmp.Or(s.Namespace, "root")), format(s.Mount), format(s.Path),
 			differences[s.Difference], describeSecretState(s.A), describeSecretState(s.B)))
 	}
 
-	other := []string{row("Namespace", "Other Records", "Only in A", "Only in B", "Different")}
+	other := []string{Row("Namespace", "Other Records", "Only in A", "Only in B", "Different")}
 	for _, o := range d.Other {
-		subject := strings.TrimSpace(printable(o.Kind) + " " + format(o.Name))
-		other = append(other, row(printable(cmp.Or(o.Namespace, "root")), subject, o.OnlyInA, o.OnlyInB, o.Different))
+		subject := strings.TrimSpace(Printable(o.Kind) + " " + format(o.Name))
+		other = append(other, Row(Printable(cmp.Or(o.Namespace, "root")), subject, o.OnlyInA, o.OnlyInB, o.Different))
 	}
 
 	for _, rows := range [][]string{secrets, other} {
 		if len(rows) > 1 {
-			parts = append(parts, table(rows))
+			parts = append(parts, Table(rows))
 		}
 	}
 
-	summary := "The snapshots differ in " + countOf(len(d.Secrets), "KV secret")
+	summary := "The snapshots differ in " + CountOf(len(d.Secrets), "KV secret")
 	switch {
 	case len(d.Other) > 0:
 		summary += ", and in other records"

@@ -26,16 +26,16 @@ flags. The command needs no server.
 Leave out AWS_ENDPOINT_URL for Amazon S3. The command also supports AWS_REGION, AWS_SESSION_TOKEN, AWS_CA_BUNDLE,
 AWS_PROFILE and a pod's AWS identity. The exit code is 2 if there is no snapshot.`
 
-func snapshotListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List the snapshots in a bucket", activity: "Listing snapshots",
-		usage: "[options] s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
-		help: snapshotListHelp,
-		setup: func(f *flag.FlagSet) action {
+func snapshotListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List the snapshots in a bucket", Activity: "Listing snapshots",
+		Usage: "[options] s3://BUCKET/PREFIX", Min: 1, Max: 1, Output: Local,
+		Help: snapshotListHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if err := useFormat(c); err != nil {
 					return err
 				}
@@ -128,64 +128,64 @@ func (b *snapshotBucket) describe(snapshots []offsite.Snapshot) []listedSnapshot
 	return listed
 }
 
-func printSnapshots(c *call, list *snapshotList) error {
-	if err := c.print(list, list.table); err != nil {
+func printSnapshots(c *Call, list *snapshotList) error {
+	if err := c.Print(list, list.table); err != nil {
 		return err
 	}
 
-	problem := printable(list.Problem)
+	problem := Printable(list.Problem)
 	if list.choices != nil {
 		problem = describeCopies(c, list.Problem, list.choices)
 	}
 	if len(list.Snapshots) == 0 && list.Selected == "" {
-		return answerf("No snapshot to restore: %s", problem)
+		return Responsef("No snapshot to restore: %s", problem)
 	}
-	if !c.isTable() {
+	if !c.IsTable() {
 		return nil
 	}
 
 	if n := len(list.Expired); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s behind delete markers. "+
-			"-at selects among them too, and -format=json lists them.", countOf(n, "older snapshot")))
+		c.Warn(fmt.Sprintf("\nThe list leaves out %s behind delete markers. "+
+			"-at selects among them too, and -format=json lists them.", CountOf(n, "older snapshot")))
 	}
 	if n := len(list.Unverified); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. "+
+		c.Warn(fmt.Sprintf("\nThe list leaves out %s that the server has not verified. "+
 			"The verification failed or is still in progress.\n"+
 			"To restore an unverified upload, pass its full URL. The newest is %s",
-			countOf(n, "upload"), printable(list.Unverified[0].URL)))
+			CountOf(n, "upload"), Printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. "+
-			"The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
+		c.Warn(fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. "+
+			"The newest was %s", CountOf(n, "snapshot"), Printable(list.Missing[0].URL)))
 	}
 	warnSkipped(c, list.chosen)
 	if list.Problem != "" {
-		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+problem)
+		c.Warn("\nWARNING! A restore would be refused: " + problem)
 	}
 	return nil
 }
 
 func (l *snapshotList) table() string {
 	var parts []string
-	rows := []string{row(" ", "Created", "Age", "Size", "Cluster ID", "Name")}
+	rows := []string{Row(" ", "Created", "Age", "Size", "Cluster ID", "Name")}
 	for _, s := range l.Snapshots {
 		mark := " "
 		if s.URL == l.Selected {
 			mark = "*"
 		}
-		name := printable(s.Name)
+		name := Printable(s.Name)
 		if s.Deleted {
 			name += " (behind a delete marker)"
 		}
-		age := formatAge(time.Since(s.Created))
-		rows = append(rows, row(mark, formatTime(s.Created), age, byteSize(s.Size), printable(s.ClusterID), name))
+		age := FormatAge(time.Since(s.Created))
+		rows = append(rows, Row(mark, FormatTime(s.Created), age, ByteSize(s.Size), Printable(s.ClusterID), name))
 	}
 
 	if len(rows) > 1 {
-		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marker column has no heading to underline
+		parts = append(parts, strings.Replace(Table(rows), "\n-", "\n ", 1)) // the marker column has no heading to underline
 	}
 	if l.Selected != "" {
-		parts = append(parts, "* A restore would use "+printable(l.Selected))
+		parts = append(parts, "* A restore would use "+Printable(l.Selected))
 	}
 	return strings.Join(parts, "\n\n")
 }

@@ -28,29 +28,29 @@ newest snapshot unless you pass -url.
 Only one snapshot can be loaded at a time. The server unloads it after 72 hours, or earlier if the active node is
 sealed or another node becomes active.`
 
-func snapshotLoadCommand() *command {
-	return &command{
-		name: "load", synopsis: "Load a snapshot to recover individual paths from it", activity: "Loading the snapshot",
-		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
-		help: snapshotLoadHelp,
-		setup: func(f *flag.FlagSet) action {
+func snapshotLoadCommand() *Command {
+	return &Command{
+		Name: "load", Synopsis: "Load a snapshot to recover individual paths from it", Activity: "Loading the snapshot",
+		Usage: "[options] [FILE|s3://BUCKET/PREFIX]", Max: 1, Output: Fielded,
+		Help: snapshotLoadHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			schedule := f.String("auto-snapshot-config", "",
 				"`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
 			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. "+
 				"To list the URLs, read sys/storage/raft/snapshot-auto/snapshots/NAME.")
 			selection := declareSelection(f)
 
-			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) (err error) {
 				fromSchedule := *schedule != ""
-				fromArgument := len(c.args) > 0
+				fromArgument := len(c.Args) > 0
 				switch {
 				case fromSchedule == fromArgument:
-					return usagef("Pass either a snapshot as the argument or -auto-snapshot-config, but not both")
-				case fromArgument && c.given("url"):
-					return usagef("-url needs -auto-snapshot-config. " +
+					return Usagef("Pass either a snapshot as the argument or -auto-snapshot-config, but not both")
+				case fromArgument && c.Given("url"):
+					return Usagef("-url needs -auto-snapshot-config. " +
 						"To load a snapshot without a snapshot schedule, pass its URL as the command's argument")
-				case fromSchedule && c.given("at", "cluster-id"):
-					return usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. " +
+				case fromSchedule && c.Given("at", "cluster-id"):
+					return Usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. " +
 						"With -auto-snapshot-config, select the snapshot with -url")
 				}
 
@@ -58,21 +58,21 @@ func snapshotLoadCommand() *command {
 				switch {
 				case fromSchedule:
 					status, err = loadScheduled(ctx, c, client, *schedule, *url)
-				case c.options.curl || c.options.policy:
+				case c.Options.Curl || c.Options.Policy:
 					return describeRestore(ctx, c, client, snapshotLoadPath, selection)
 				default:
 					status, err = loadSnapshot(ctx, c, client, selection)
 				}
 				if err != nil {
-					return apiError("Error loading the snapshot", err)
+					return APIError("Error loading the snapshot", err)
 				}
-				return c.printSecret(status)
-			}).action()
+				return c.PrintSecret(status)
+			}).Action()
 		},
 	}
 }
 
-func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
+func loadSnapshot(ctx context.Context, c *Call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
 	// Fail early: the server would refuse only during the upload, after the download. A token that cannot list gets that late error.
 	if loaded, _ := client.Logical().ListWithContext(ctx, snapshotLoadPath); loaded != nil {
 		if ids, _ := loaded.Data["keys"].([]any); len(ids) > 0 {
@@ -99,11 +99,11 @@ func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *s
 }
 
 // loadScheduled asks the server to load url from a schedule's storage, and waits until the snapshot is ready.
-func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, url string) (status *api.Secret, err error) {
-	alsoNeeds(c, snapshotLoadPath+"/*", "read")
+func loadScheduled(ctx context.Context, c *Call, client *api.Client, schedule, url string) (status *api.Secret, err error) {
+	AlsoNeeds(c, snapshotLoadPath+"/*", "read")
 	if url == "" {
-		alsoNeeds(c, snapshotAutoPath+"snapshot-load/"+schedule, "update")
-		status, err = client.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+schedule)
+		AlsoNeeds(c, SnapshotAutoPath+"snapshot-load/"+schedule, "update")
+		status, err = client.Logical().ReadWithContext(ctx, SnapshotAutoPath+"status/"+schedule)
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +121,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 	}
 	// Ignore an interrupt during this request: its response has the ID that is needed to unload the snapshot.
 	body := map[string]any{"url": url}
-	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), snapshotAutoPath+"snapshot-load/"+schedule, body)
+	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), SnapshotAutoPath+"snapshot-load/"+schedule, body)
 	if err != nil {
 		return nil, err
 	}
@@ -152,33 +152,33 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 }
 
 // unloadSnapshot cleans up a snapshot that this command loaded, even after an interrupt.
-func unloadSnapshot(ctx context.Context, c *call, client *api.Client, id string) {
+func unloadSnapshot(ctx context.Context, c *Call, client *api.Client, id string) {
 	if _, err := client.Sys().RaftUnloadSnapshotWithContext(context.WithoutCancel(ctx), id); err != nil {
-		c.complain(ansiYellow,
+		c.Warn(
 			fmt.Sprintf("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %v", id, err))
 	}
 }
 
-func snapshotUnloadCommand() *command {
-	return &command{
-		name: "unload", synopsis: "Unload a loaded snapshot",
-		usage: "[options] ID", min: 1, max: 1, output: formatted,
-		help: `
+func snapshotUnloadCommand() *Command {
+	return &Command{
+		Name: "unload", Synopsis: "Unload a loaded snapshot",
+		Usage: "[options] ID", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Removes a loaded snapshot from the server. The command succeeds even if that snapshot is not loaded.
 "{program} list sys/storage/raft/snapshot-load" prints the ID of the loaded snapshot.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			f.Bool("force", false, "Accepted for compatibility: unloading never needs to be forced.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				if cleanPath(strings.TrimSpace(c.args[0])) == "" {
-					return usagef("The ID is empty: \"vault list %s\" prints the ID of the loaded snapshot", snapshotLoadPath)
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				if CleanPath(strings.TrimSpace(c.Args[0])) == "" {
+					return Usagef("The ID is empty: \"vault list %s\" prints the ID of the loaded snapshot", snapshotLoadPath)
 				}
 
-				if _, err := client.Sys().RaftUnloadSnapshotWithContext(ctx, c.args[0]); err != nil {
-					return apiError("Error unloading the snapshot", err)
+				if _, err := client.Sys().RaftUnloadSnapshotWithContext(ctx, c.Args[0]); err != nil {
+					return APIError("Error unloading the snapshot", err)
 				}
-				c.success("Unloaded the snapshot (if it was loaded): %s", c.args[0])
+				c.Success("Unloaded the snapshot (if it was loaded): %s", c.Args[0])
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }

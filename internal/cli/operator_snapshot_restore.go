@@ -33,50 +33,50 @@ with the unseal or recovery keys of the cluster that took the snapshot.
 A running cluster accepts its own snapshots, and keeps its current keys and seals. With -force, it also accepts a
 snapshot of another cluster. Every node is then sealed, and needs the keys or the auto seal of that other cluster.`
 
-func snapshotRestoreCommand() *command {
-	return &command{
-		name: "restore", synopsis: "Replace all of the cluster's data with a snapshot",
-		activity: "Restoring the snapshot", status: statusAlways,
-		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: formatted,
-		help: snapshotRestoreHelp,
-		setup: func(f *flag.FlagSet) action {
+func snapshotRestoreCommand() *Command {
+	return &Command{
+		Name: "restore", Synopsis: "Replace all of the cluster's data with a snapshot",
+		Activity: "Restoring the snapshot", Status: StatusAlways,
+		Usage: "[options] FILE|s3://BUCKET/PREFIX", Min: 1, Max: 1, Output: Formatted,
+		Help: snapshotRestoreHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			force := f.Bool("force", false, "Restore the snapshot even if it was not created with this cluster's keys.")
 			selection := declareSelection(f)
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				path := snapshotPath
 				if *force {
 					path += "-force"
 				}
-				if c.options.curl || c.options.policy {
+				if c.Options.Curl || c.Options.Policy {
 					return describeRestore(ctx, c, client, path, selection)
 				}
 				return restoreSnapshot(ctx, c, client, path, selection)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // describeRestore substitutes a plain write for the streaming request, which the client library cannot describe.
-func describeRestore(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
-	if !isCatalogURL(c.args[0]) {
+func describeRestore(ctx context.Context, c *Call, client *api.Client, path string, selection *snapshotSelection) error {
+	if !isCatalogURL(c.Args[0]) {
 		if err := selection.rejectFlags(c); err != nil {
 			return err
 		}
-	} else if c.options.curl {
-		return usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. " +
+	} else if c.Options.Curl {
+		return Usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. " +
 			"Download the snapshot first")
 	}
 
-	c.upload = c.args[0]
+	c.Upload = c.Args[0]
 	_, err := client.Logical().WriteWithContext(ctx, path, nil)
 	return err
 }
 
-func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
-	if isCatalogURL(c.args[0]) { // fail before a long download
+func restoreSnapshot(ctx context.Context, c *Call, client *api.Client, path string, selection *snapshotSelection) error {
+	if isCatalogURL(c.Args[0]) { // fail before a long download
 		if _, err := client.Sys().SealStatusWithContext(ctx); err != nil {
-			return apiError("Error reaching the server, so nothing was restored", err)
+			return APIError("Error reaching the server, so nothing was restored", err)
 		}
 	}
 
@@ -91,13 +91,13 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 		return err
 	}
 	if source.downloaded { // a restore from a file prints nothing on stdout, as in Vault
-		c.success("Restored %s\n", printable(source.name))
+		c.Success("Restored %s\n", Printable(source.name))
 	}
 	printSnapshotAge(c, source)
 
-	status, err := fetchStatus(ctx, client)
+	status, err := FetchStatus(ctx, client)
 	for _, warning := range warnings {
-		fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
+		fmt.Fprintf(c.Stderr, "%s\n\n", Wrap(warning, 100))
 	}
 	if err != nil {
 		return nil // the restore has succeeded anyway
@@ -105,7 +105,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 
 	switch {
 	case status.Sealed:
-		c.complain(ansiYellow, stepsAfterRestore(status))
+		c.Warn(stepsAfterRestore(status))
 	case source.downloaded || len(warnings) > 0:
 		fmt.Fprintln(c.Stderr, "The cluster is unsealed. "+
 			"Tokens were restored from the snapshot too: log in again if your token is newer than the snapshot.")
@@ -113,16 +113,16 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	return nil
 }
 
-func printSnapshotAge(c *call, source *snapshotSource) {
+func printSnapshotAge(c *Call, source *snapshotSource) {
 	meta, _, err := snapshot.State(bytes.NewReader(source.head))
 	if err != nil || source.dated { // Vault's snapshots have another format
 		return
 	}
-	fmt.Fprintf(c.Stderr, "The restored snapshot was taken at %s, %s ago.\n", formatTime(meta.Created), formatAge(time.Since(meta.Created)))
+	fmt.Fprintf(c.Stderr, "The restored snapshot was taken at %s, %s ago.\n", FormatTime(meta.Created), FormatAge(time.Since(meta.Created)))
 }
 
 // stepsAfterRestore explains how to unseal a server after a restore.
-func stepsAfterRestore(status *sealStatus) string {
+func stepsAfterRestore(status *SealStatus) string {
 	const sealed = "The snapshot is restored, and the server is sealed now."
 	kind, where := "unseal", "every node"
 	if status.Restore != nil {
@@ -133,7 +133,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	case status.Migration:
 		return sealed + " The snapshot has another seal than this server.\n" +
 			"Unseal every node with \"vault operator unseal -migrate\", and the keys of the cluster that took the snapshot."
-	case status.Type == multiSeal && status.Restore == nil:
+	case status.Type == MultiSeal && status.Restore == nil:
 		return sealed + " It unseals itself if it can use one of the seals of the\n" +
 			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, " +
 			"you can also unseal the server with that cluster's key shares. Check with \"vault status\"."
@@ -154,11 +154,11 @@ func stepsAfterRestore(status *sealStatus) string {
 
 // postSnapshot streams the snapshot to the server, without a timeout or retries. complete reports whether all of it was sent.
 func postSnapshot(
-	ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource,
+	ctx context.Context, c *Call, client *api.Client, path string, source *snapshotSource,
 ) (resp *api.Response, complete bool, err error) {
-	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
+	body := &UploadBody{From: source.file, Progress: NewProgress(c.IO, "Uploading", source.size, !source.downloaded)}
 	if !source.seekable {
-		body.from = &oneShotReader{source: source.file}
+		body.From = &OneShotReader{Source: source.file}
 	}
 
 	// The deferred calls restore the current values.
@@ -171,15 +171,15 @@ func postSnapshot(
 	req.Body = body
 	//lint:ignore SA1019 the client's own restore drops the warnings, and cannot follow a redirect
 	resp, err = client.RawRequestWithContext(ctx, req)
-	body.progress.stop()
-	if head := body.head.Load(); head != nil {
+	body.Progress.Stop()
+	if head := body.Head.Load(); head != nil {
 		source.head = *head
 	}
-	return resp, body.complete.Load(), err
+	return resp, body.Complete.Load(), err
 }
 
 // uploadSnapshot sends the snapshot to be restored, and returns the server's warnings.
-func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) ([]string, error) {
+func uploadSnapshot(ctx context.Context, c *Call, client *api.Client, path string, source *snapshotSource) ([]string, error) {
 	resp, complete, err := postSnapshot(ctx, c, client, path, source)
 	if err != nil {
 		return nil, uploadError(err, complete)
@@ -187,7 +187,7 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 	defer resp.Body.Close()
 
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. "+
+		return nil, Responsef("Error installing the snapshot: the server redirects to %s, and nothing was restored. "+
 			"Run the command again with that address", resp.Header.Get("Location"))
 	}
 
@@ -221,5 +221,5 @@ func uploadError(err error, complete bool) error {
 	default:
 		advice = "\n\nThe server did not get the whole snapshot, so nothing was changed."
 	}
-	return apiError("Error installing the snapshot", fmt.Errorf("%w%s", err, advice))
+	return APIError("Error installing the snapshot", fmt.Errorf("%w%s", err, advice))
 }

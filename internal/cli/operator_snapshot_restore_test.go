@@ -14,12 +14,12 @@ import (
 )
 
 // restoreTo runs a restore of file against handler.
-func restoreTo(t *testing.T, handler http.HandlerFunc, args ...string) result {
+func restoreTo(t *testing.T, handler http.HandlerFunc, args ...string) Result {
 	server := httptest.NewServer(handler)
 	defer server.Close()
-	term := newTerminal(t, nil)
-	term.env["VAULT_ADDR"] = server.URL
-	return term.run(append([]string{"operator", "raft", "snapshot", "restore"}, args...)...)
+	term := NewTerminal(t, nil)
+	term.Env["VAULT_ADDR"] = server.URL
+	return term.Run(append([]string{"operator", "raft", "snapshot", "restore"}, args...)...)
 }
 
 func TestSnapshotUpload(t *testing.T) {
@@ -43,9 +43,9 @@ func TestSnapshotUpload(t *testing.T) {
 		}
 		receive(w, r)
 	}
-	expect := func(name string, got result, code int, uploads int32, text string) {
+	expect := func(name string, got Result, code int, uploads int32, text string) {
 		t.Helper()
-		if n := received.Swap(0); got.code != code || n != uploads || !strings.Contains(got.stderr, text) {
+		if n := received.Swap(0); got.Code != code || n != uploads || !strings.Contains(got.Stderr, text) {
 			t.Errorf("%s: %d uploads, %+v", name, n, got)
 		}
 	}
@@ -67,7 +67,7 @@ func TestSnapshotUpload(t *testing.T) {
 }
 
 func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
-	server := serve(t, nil)
+	server := Serve(t, nil)
 	for line, want := range map[string]string{
 		"restore -at=2h backup.snap":                     "backup.snap is a single snapshot. Leave out -at",
 		"restore -at= backup.snap":                       "Leave out -at",
@@ -79,12 +79,12 @@ func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
 		"restore .":                                      "is a directory",
 		"save s3://b/p.snap":                             "This command saves only to a file",
 	} {
-		got := newTerminal(t, server).run(strings.Fields("operator raft snapshot " + line)...)
-		if got.code != 1 || !strings.Contains(got.stderr, want) {
+		got := NewTerminal(t, server).Run(strings.Fields("operator raft snapshot " + line)...)
+		if got.Code != 1 || !strings.Contains(got.Stderr, want) {
 			t.Errorf("%s: %+v", line, got)
 		}
 	}
-	if sent := server.lines(); len(sent) > 0 {
+	if sent := server.Lines(); len(sent) > 0 {
 		t.Errorf("sent %q", sent)
 	}
 }
@@ -93,8 +93,8 @@ func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
 func TestBucketErrorMentionsTheDefaultEndpoint(t *testing.T) {
 	for endpoint, want := range map[string]bool{"": true, "http://127.0.0.1:9000": false} {
 		err := (&snapshotBucket{assumesAmazon: endpoint == ""}).describeError("Error", syscall.ECONNREFUSED)
-		if strings.Contains(err.Error(), "AWS_ENDPOINT_URL is not set") != want || hint(err) != "" {
-			t.Errorf("%q: %v%s", endpoint, err, hint(err))
+		if strings.Contains(err.Error(), "AWS_ENDPOINT_URL is not set") != want || Hint(err) != "" {
+			t.Errorf("%q: %v%s", endpoint, err, Hint(err))
 		}
 	}
 }

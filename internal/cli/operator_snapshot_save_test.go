@@ -11,7 +11,7 @@ func TestFailedSyncKeepsEarlierFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("earlier"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := saveFile(path, "snapshot", (*os.File).Close); err == nil { // a closed file cannot be synced
+	if err := SaveFile(path, "snapshot", (*os.File).Close); err == nil { // a closed file cannot be synced
 		t.Error("the save succeeded")
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != "earlier" {

@@ -39,11 +39,11 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 }
 
 // rejectFlags fails if a selection flag was given for an argument that names one snapshot.
-func (*snapshotSelection) rejectFlags(c *call) error {
+func (*snapshotSelection) rejectFlags(c *Call) error {
 	for _, name := range []string{"at", "cluster-id"} {
-		if c.given(name) {
-			return usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. "+
-				"Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
+		if c.Given(name) {
+			return Usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. "+
+				"Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.Args[0])
 		}
 	}
 	return nil
@@ -58,8 +58,8 @@ func isCatalogURL(name string) bool {
 	return isBucketURL(name) || isDirectory
 }
 
-func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*snapshotSource, error) {
-	name := c.args[0]
+func openSnapshot(ctx context.Context, c *Call, selection *snapshotSelection) (*snapshotSource, error) {
+	name := c.Args[0]
 	if isCatalogURL(name) {
 		return downloadSnapshot(ctx, c, selection)
 	}
@@ -69,11 +69,11 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 
 	file, err := os.Open(strings.TrimPrefix(name, offsite.FileScheme))
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
-		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. " +
+		return nil, Usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. " +
 			"The address of the S3 provider belongs in AWS_ENDPOINT_URL")
 	}
 	if err != nil {
-		return nil, usagef("Error opening the snapshot: %w", err)
+		return nil, Usagef("Error opening the snapshot: %w", err)
 	}
 
 	source := &snapshotSource{name: name, file: file}
@@ -83,7 +83,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	}
 	if info.IsDir() {
 		file.Close()
-		return nil, usagef("Error opening the snapshot: %s is a directory. "+
+		return nil, Usagef("Error opening the snapshot: %s is a directory. "+
 			"Pass the path of a snapshot file, or file:///DIRECTORY for the newest snapshot of a schedule", name)
 	}
 	if info.Mode().IsRegular() {
@@ -113,7 +113,7 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 	s.seekable = true
 	s.size, err = io.Copy(spool, from)
 	if err != nil {
-		return usagef("Error copying the snapshot to a temporary file: %w", err)
+		return Usagef("Error copying the snapshot to a temporary file: %w", err)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 func unnamedTempFile() (*os.File, error) {
 	file, err := tempfile.Unlinked("", "snapshot-")
 	if err != nil {
-		return nil, usagef("The snapshot needs a temporary file: set TMPDIR to a writable directory: %w", err)
+		return nil, Usagef("The snapshot needs a temporary file: set TMPDIR to a writable directory: %w", err)
 	}
 	return file, nil
 }

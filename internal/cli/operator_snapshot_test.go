@@ -62,25 +62,25 @@ func TestSnapshotSave(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, body := range map[string]string{"torn": string(good[:len(good)-9]), "none": "", "text": "hello"} {
-		server := serve(t, map[string]answer{"GET sys/storage/raft/snapshot": {200, body}})
-		if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", file); got.code != 2 || got.stderr == "" {
+		server := Serve(t, map[string]Response{"GET sys/storage/raft/snapshot": {200, body}})
+		if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "save", file); got.Code != 2 || got.Stderr == "" {
 			t.Errorf("%s: %+v", name, got)
 		}
 		saved("the last one")
 	}
-	denied := serve(t, map[string]answer{"GET sys/storage/raft/snapshot": {403, `{"errors":["permission denied"]}`}})
-	if got := newTerminal(t, denied).run("operator", "raft", "snapshot", "save", file); got.code != 2 || !strings.Contains(got.stderr, "permission denied") {
+	denied := Serve(t, map[string]Response{"GET sys/storage/raft/snapshot": {403, `{"errors":["permission denied"]}`}})
+	if got := NewTerminal(t, denied).Run("operator", "raft", "snapshot", "save", file); got.Code != 2 || !strings.Contains(got.Stderr, "permission denied") {
 		t.Errorf("%+v", got)
 	}
-	server := serve(t, map[string]answer{"GET sys/storage/raft/snapshot": {200, string(good)}})
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", file); got != (result{}) {
+	server := Serve(t, map[string]Response{"GET sys/storage/raft/snapshot": {200, string(good)}})
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "save", file); got != (Result{}) {
 		t.Errorf("%+v", got)
 	}
 	saved(string(good))
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", dir); got.code != 1 || !strings.Contains(got.stderr, "not a regular file") {
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "save", dir); got.Code != 1 || !strings.Contains(got.Stderr, "not a regular file") {
 		t.Errorf("%+v", got)
 	}
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", "-output-curl-string", filepath.Join(dir, "other")); got.code != 0 || !strings.HasSuffix(got.stdout, "/v1/sys/storage/raft/snapshot\n") {
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "save", "-output-curl-string", filepath.Join(dir, "other")); got.Code != 0 || !strings.HasSuffix(got.Stdout, "/v1/sys/storage/raft/snapshot\n") {
 		t.Errorf("%+v", got)
 	}
 	saved(string(good))
@@ -117,16 +117,16 @@ func TestSnapshotSaveElsewhere(t *testing.T) {
 	good := foreignSnapshot(t)
 	file := filepath.Join(t.TempDir(), "backup.snap")
 	for _, cut := range []int{9, 1, len(good) / 2} {
-		torn := serve(t, map[string]answer{"GET sys/storage/raft/snapshot": {200, string(good[:len(good)-cut])}})
-		if got := newTerminal(t, torn).run("operator", "raft", "snapshot", "save", file); got.code != 2 || got.stderr == "" {
+		torn := Serve(t, map[string]Response{"GET sys/storage/raft/snapshot": {200, string(good[:len(good)-cut])}})
+		if got := NewTerminal(t, torn).Run("operator", "raft", "snapshot", "save", file); got.Code != 2 || got.Stderr == "" {
 			t.Errorf("without the last %d bytes: %+v", cut, got)
 		}
 	}
 	if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a torn snapshot was kept: %v", err)
 	}
-	server := serve(t, map[string]answer{"GET sys/storage/raft/snapshot": {200, string(good)}})
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "save", file); got != (result{}) {
+	server := Serve(t, map[string]Response{"GET sys/storage/raft/snapshot": {200, string(good)}})
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "save", file); got != (Result{}) {
 		t.Errorf("%+v", got)
 	}
 	if saved, err := os.ReadFile(file); err != nil || !bytes.Equal(saved, good) {
@@ -179,24 +179,24 @@ func TestSnapshotRestore(t *testing.T) {
 	if err := os.WriteFile(file, testSnapshot(t), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	server := serve(t, map[string]answer{"POST sys/storage/raft/snapshot": noContent, "POST sys/storage/raft/snapshot-force": noContent,
-		"GET sys/seal-status": ok(`{"sealed":false}`)})
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", file); got.code != 0 || got.stdout != "" {
+	server := Serve(t, map[string]Response{"POST sys/storage/raft/snapshot": NoContent, "POST sys/storage/raft/snapshot-force": NoContent,
+		"GET sys/seal-status": OK(`{"sealed":false}`)})
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "restore", file); got.Code != 0 || got.Stdout != "" {
 		t.Errorf("%+v", got)
 	}
-	if seen := server.lines(); len(seen) != 2 || !strings.HasPrefix(seen[0], "POST sys/storage/raft/snapshot \x1f\x8b") {
+	if seen := server.Lines(); len(seen) != 2 || !strings.HasPrefix(seen[0], "POST sys/storage/raft/snapshot \x1f\x8b") {
 		t.Errorf("sent %q", seen)
 	}
-	server.answers["GET sys/seal-status"] = ok(`{"sealed":true,"type":"shamir","t":3,"n":5}`)
-	got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", "-force", file)
-	if got.code != 0 || !strings.Contains(got.stderr, "unseal every node") {
+	server.Responses["GET sys/seal-status"] = OK(`{"sealed":true,"type":"shamir","t":3,"n":5}`)
+	got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "restore", "-force", file)
+	if got.Code != 0 || !strings.Contains(got.Stderr, "unseal every node") {
 		t.Errorf("%+v", got)
 	}
-	server.answers["POST sys/storage/raft/snapshot"] = answer{400, `{"errors":["could not verify hash file"]}`}
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", file); got.code != 2 || !strings.Contains(got.stderr, "could not verify hash file") {
+	server.Responses["POST sys/storage/raft/snapshot"] = Response{400, `{"errors":["could not verify hash file"]}`}
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "restore", file); got.Code != 2 || !strings.Contains(got.Stderr, "could not verify hash file") {
 		t.Errorf("%+v", got)
 	}
-	if got := newTerminal(t, server).run("operator", "raft", "snapshot", "restore", file+"x"); got.code != 1 || !strings.Contains(got.stderr, "no such file") {
+	if got := NewTerminal(t, server).Run("operator", "raft", "snapshot", "restore", file+"x"); got.Code != 1 || !strings.Contains(got.Stderr, "no such file") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -217,7 +217,7 @@ Cluster Name      vault-cluster-1
 Cluster ID        id
 Server Version    1.0.0
 `
-	term := newTerminal(t, nil)
+	term := NewTerminal(t, nil)
 	for _, c := range []struct {
 		args []string
 		want string
@@ -264,20 +264,20 @@ Total         2        3.9 KB
 }
 `},
 	} {
-		got := term.run(append(append([]string{"operator", "raft", "snapshot", "inspect"}, c.args...), file)...)
-		if got.code != 0 || got.stderr != "" || got.stdout != c.want {
-			t.Errorf("%q: %d %s\n%s\nwant:\n%s", c.args, got.code, got.stderr, got.stdout, c.want)
+		got := term.Run(append(append([]string{"operator", "raft", "snapshot", "inspect"}, c.args...), file)...)
+		if got.Code != 0 || got.Stderr != "" || got.Stdout != c.want {
+			t.Errorf("%q: %d %s\n%s\nwant:\n%s", c.args, got.Code, got.Stderr, got.Stdout, c.want)
 		}
 	}
 	for _, args := range [][]string{{"-format=xml", file}, {"-depth=0", file}, {file + "x"}} {
-		if got := term.run(append([]string{"operator", "raft", "snapshot", "inspect"}, args...)...); got.code != 1 {
+		if got := term.Run(append([]string{"operator", "raft", "snapshot", "inspect"}, args...)...); got.Code != 1 {
 			t.Errorf("%q: %+v", args, got)
 		}
 	}
 	if err := os.Truncate(file, 200); err != nil {
 		t.Fatal(err)
 	}
-	if got := term.run("operator", "raft", "snapshot", "inspect", file); got.code != 1 || !strings.Contains(got.stderr, "damaged") {
+	if got := term.Run("operator", "raft", "snapshot", "inspect", file); got.Code != 1 || !strings.Contains(got.Stderr, "damaged") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -294,8 +294,8 @@ func TestInspectRecognizesVaultSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		got := newTerminal(t, nil).run("operator", "raft", "snapshot", "inspect", file)
-		if got.code != 1 || !strings.Contains(got.stderr, want) {
+		got := NewTerminal(t, nil).Run("operator", "raft", "snapshot", "inspect", file)
+		if got.Code != 1 || !strings.Contains(got.Stderr, want) {
 			t.Errorf("want exit code 1 and %q, got %+v", want, got)
 		}
 	}

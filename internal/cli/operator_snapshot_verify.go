@@ -52,18 +52,18 @@ func declareSnapshotKeys(f *flag.FlagSet) *snapshotKeys {
 	return keys
 }
 
-func snapshotVerifyCommand() *command {
-	return &command{
-		name: "verify", synopsis: "Check offline that your keys can decrypt a snapshot",
-		activity: "Verifying the snapshot", status: statusEarly,
-		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
-		help: snapshotVerifyHelp,
-		setup: func(f *flag.FlagSet) action {
+func snapshotVerifyCommand() *Command {
+	return &Command{
+		Name: "verify", Synopsis: "Check offline that your keys can decrypt a snapshot",
+		Activity: "Verifying the snapshot", Status: StatusEarly,
+		Usage: "[options] FILE|s3://BUCKET/PREFIX", Min: 1, Max: 1, Output: Local,
+		Help: snapshotVerifyHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			keys := declareSnapshotKeys(f)
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 
-			return func(ctx context.Context, c *call) error {
+			return func(ctx context.Context, c *Call) error {
 				if err := useFormat(c); err != nil {
 					return err
 				}
@@ -83,8 +83,8 @@ func snapshotVerifyCommand() *command {
 }
 
 // readFile reads -key-file, so that a mistake there is reported before a long download.
-func (k *snapshotKeys) readFile(c *call) error {
-	if !c.given("key-file") {
+func (k *snapshotKeys) readFile(c *Call) error {
+	if !c.Given("key-file") {
 		return nil
 	}
 
@@ -92,28 +92,28 @@ func (k *snapshotKeys) readFile(c *call) error {
 	if k.file != "-" {
 		file, err := os.Open(k.file)
 		if err != nil {
-			return usagef("Error reading the keys: %w", err)
+			return Usagef("Error reading the keys: %w", err)
 		}
 		defer file.Close()
 		from = file
 	}
 
-	content, err := io.ReadAll(io.LimitReader(from, maxTyped))
+	content, err := io.ReadAll(io.LimitReader(from, MaxTyped))
 	if err != nil {
-		return usagef("Error reading the keys: %w", err)
+		return Usagef("Error reading the keys: %w", err)
 	}
 	defer clear(content)
 
 	text, err := usertext.Decode(content)
 	if err != nil {
-		return usagef("Error reading the keys in %s: %w", k.file, err)
+		return Usagef("Error reading the keys in %s: %w", k.file, err)
 	}
-	k.fromFile, err = parseKeys(text, "in "+k.file)
+	k.fromFile, err = Parse(text, "in "+k.file)
 	if err != nil {
 		return err
 	}
 	if len(k.fromFile) == 0 {
-		return usagef("Error reading the keys: %s is empty", k.file)
+		return Usagef("Error reading the keys: %s is empty", k.file)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ type verification struct {
 	RejectedKeys []int `json:"rejected_keys"` // 1-based positions of the given keys that do not match
 }
 
-func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys *snapshotKeys) error {
+func verifySnapshot(ctx context.Context, c *Call, source *snapshotSource, keys *snapshotKeys) error {
 	if err := source.makeSeekable(ctx); err != nil {
 		return err
 	}
@@ -144,22 +144,22 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys *
 		return verifyError(err)
 	}
 	result := verification{source.name, report, append([]int{}, rejected...)}
-	if err := c.print(result, result.table); err != nil {
+	if err := c.Print(result, result.table); err != nil {
 		return err
 	}
 
 	if len(rejected) > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. "+
+		c.Warn(fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. "+
 			"The remaining keys were enough to decrypt it.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
-		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. "+
+		return Responsef("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. "+
 			"Those records were already damaged in the cluster that took the snapshot.\n"+
 			"They would still be damaged after a restore. Verify an older snapshot, which may contain intact copies.",
 			report.DamagedRecords, report.Records)
 	}
-	if c.isTable() {
-		c.printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
+	if c.IsTable() {
+		c.Printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
 	}
 	return nil
 }
@@ -167,17 +167,17 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys *
 func verifyError(err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
-		return usagef("Interrupted: the snapshot was not verified")
+		return Usagef("Interrupted: the snapshot was not verified")
 	case errors.Is(err, verify.ErrForeign):
-		return answerf(foreignSnapshotAdvice)
+		return Responsef(foreignSnapshotAdvice)
 	case errors.Is(err, snapshot.ErrDamaged), errors.Is(err, verify.ErrAltered):
-		return answerf("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
+		return Responsef("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
 	}
-	return usagef("Error reading the snapshot: %w", err)
+	return Usagef("Error reading the snapshot: %w", err)
 }
 
 // unseal opens snap, and returns the positions of the given keys that do not match.
-func (k *snapshotKeys) unseal(ctx context.Context, c *call, snap *verify.Snapshot) (rejected []int, err error) {
+func (k *snapshotKeys) unseal(ctx context.Context, c *Call, snap *verify.Snapshot) (rejected []int, err error) {
 	useShares := k.config == "" && snap.Seal.SharesUnseal()
 	if snap.Seal.Auto() && !useShares {
 		return unsealWithConfig(ctx, c, snap, k)
@@ -185,9 +185,9 @@ func (k *snapshotKeys) unseal(ctx context.Context, c *call, snap *verify.Snapsho
 	return unsealWithShares(ctx, c, snap, k)
 }
 
-func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
+func unsealWithShares(ctx context.Context, c *Call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
 	if keys.config != "" {
-		return nil, usagef("This snapshot has no auto seal: leave out -config, and give %s", keysNeeded(snap, "unseal"))
+		return nil, Usagef("This snapshot has no auto seal: leave out -config, and give %s", keysNeeded(snap, "unseal"))
 	}
 
 	if keys.entered != nil { // for another snapshot
@@ -201,22 +201,22 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	switch {
 	case shares != nil: // from -key-file
 	case c.ReadPassword == nil: // stdin is not a terminal
-		text, err := c.pipedSecret(ctx, "Unseal Key")
+		text, err := c.PipedSecret(ctx, "Unseal Key")
 		if err != nil {
-			return nil, usagef("No keys on stdin. The snapshot needs %s. "+
+			return nil, Usagef("No keys on stdin. The snapshot needs %s. "+
 				"Pipe the keys in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
-		shares, err = parsePipedKeys(text)
+		shares, err = ParsePiped(text)
 		if err != nil {
 			return nil, err
 		}
 		keys.entered = shares
-	case c.options.nonInteractive:
-		return nil, usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file",
+	case c.Options.NonInteractive:
+		return nil, Usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file",
 			keysNeeded(snap, "unseal"))
 	default:
 		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
-		shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold)
+		shares, err = Prompt(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold)
 		if err != nil {
 			return nil, err
 		}
@@ -227,13 +227,13 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	return rejected, keysError(snap, "unseal", err)
 }
 
-func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
-	if keys.config == "" && snap.Seal.Type == multiSeal {
-		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot decrypt the snapshot: only a seal can.\n"+
+func unsealWithConfig(ctx context.Context, c *Call, snap *verify.Snapshot, keys *snapshotKeys) (rejected []int, err error) {
+	if keys.config == "" && snap.Seal.Type == MultiSeal {
+		return nil, Usagef("This snapshot's seals are %s. Recovery keys cannot decrypt the snapshot: only a seal can.\n"+
 			"Pass the server's configuration with -config=FILE. The file needs only one of the seal stanzas.", snap.Seal.Describe())
 	}
 	if keys.config == "" {
-		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot decrypt the snapshot: only the seal can.\n"+
+		return nil, Usagef("This snapshot is protected by a %s seal. Recovery keys cannot decrypt the snapshot: only the seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
 	}
 
@@ -248,23 +248,23 @@ func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 }
 
 // unsealWithAnySeal tries the snapshot's copies of the unseal key in turn, each with the configured seals of its type.
-func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, config string) error {
+func unsealWithAnySeal(ctx context.Context, c *Call, snap *verify.Snapshot, config string) error {
 	var failures []string
 	for _, p := range snap.Seal.AllCopies() {
-		if p.Type == shamirSeal || p.PerNode {
+		if p.Type == ShamirSeal || p.PerNode {
 			continue
 		}
 
 		err := unsealWithCopy(ctx, c, snap, config, p.Type, p.Sealed)
 		if err == nil {
 			for _, failure := range failures {
-				c.complain(ansiYellow,
+				c.Warn(
 					fmt.Sprintf("WARNING! Could not use %s\nThe snapshot was decrypted with seal %q instead.\n", failure, p.Name))
 			}
 			return nil
 		}
 
-		name := printable(p.Type) + " seal"
+		name := Printable(p.Type) + " seal"
 		if p.Name != "" {
 			name = fmt.Sprintf("seal %q", p.Name)
 		}
@@ -274,19 +274,19 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 
 	shares := "leave out -config, and give " + keysNeeded(snap, "unseal")
 	if len(failures) == 0 {
-		return usagef("This snapshot's seals are %s. This command cannot use a TPM seal, which works only on its own node: %s",
+		return Usagef("This snapshot's seals are %s. This command cannot use a TPM seal, which works only on its own node: %s",
 			snap.Seal.Describe(), shares)
 	}
 	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that the cluster %s was using at %s.",
-		strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+		strings.Join(failures, "\nError opening "), Printable(snap.Meta.ClusterName), FormatTime(snap.Meta.Created))
 	if snap.Seal.SharesUnseal() {
 		text += "\nOr " + shares + "."
 	}
-	return answerf("%s", text)
+	return Responsef("%s", text)
 }
 
 // unsealWithCopy decrypts one copy of the unseal key with a configured seal, and unseals the snapshot with it.
-func unsealWithCopy(ctx context.Context, c *call, snap *verify.Snapshot, config, sealType string, sealed []byte) error {
+func unsealWithCopy(ctx context.Context, c *Call, snap *verify.Snapshot, config, sealType string, sealed []byte) error {
 	key, err := c.UnwrapUnsealKey(ctx, config, sealType, sealed)
 	defer clear(key)
 	if err != nil {
@@ -301,7 +301,7 @@ func keysNeeded(snap *verify.Snapshot, kind string) string {
 	if snap.Seal.Shares == 1 {
 		keys = "the " + kind + " key"
 	}
-	return fmt.Sprintf("%s that %s had at %s", keys, printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+	return fmt.Sprintf("%s that %s had at %s", keys, Printable(snap.Meta.ClusterName), FormatTime(snap.Meta.Created))
 }
 
 // keysError explains why the shares did not match. kind is "unseal" or "recovery".
@@ -310,13 +310,13 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 		return nil
 	}
 	if errors.Is(err, verify.ErrWrongKeys) {
-		return answerf("These %s keys do not match the snapshot. The snapshot needs %s.\n"+
+		return Responsef("These %s keys do not match the snapshot. The snapshot needs %s.\n"+
 			"Check for a mistyped key. A snapshot from before a rekey needs the keys from before that rekey.", kind, keysNeeded(snap, kind))
 	}
 
 	few, ok := errors.AsType[*verify.TooFewKeysError](err)
 	if !ok {
-		return answerf("Error verifying the snapshot: %w", err)
+		return Responsef("Error verifying the snapshot: %w", err)
 	}
 
 	text := fmt.Sprintf("Too few keys: got %d, and the snapshot needs %s.", few.Usable, keysNeeded(snap, kind))
@@ -330,7 +330,7 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	case few.Repeated:
 		text += "\nA key that is given twice is counted only once."
 	}
-	return answerf("%s", text)
+	return Responsef("%s", text)
 }
 
 // keyPositions returns "key 2" or "keys 2, 4". It lists at most ten.
@@ -360,44 +360,44 @@ func (v verification) table() string {
 		if i == 0 {
 			separator = ": "
 		}
-		sealing += separator + printable(s.Name)
-		if s.Type == shamirSeal {
+		sealing += separator + Printable(s.Name)
+		if s.Type == ShamirSeal {
 			sealing += fmt.Sprintf(" (%d of %d key shares)", v.Seal.Threshold, v.Seal.Shares)
 		} else if s.Type != s.Name {
-			sealing += " (" + printable(s.Type) + ")"
+			sealing += " (" + Printable(s.Type) + ")"
 		}
 	}
 
-	namespaces := []string{row("Namespace", "Policies", "Entities", "Tokens", "Leases")}
-	engines := []string{row("Secrets Engine", "Type", "Contents")}
-	methods := []string{row("Auth Method", "Type", "Contents")}
+	namespaces := []string{Row("Namespace", "Policies", "Entities", "Tokens", "Leases")}
+	engines := []string{Row("Secrets Engine", "Type", "Contents")}
+	methods := []string{Row("Auth Method", "Type", "Contents")}
 	for _, n := range v.Namespaces {
-		namespaces = append(namespaces, row(cmp.Or(n.Path, "root"), n.Policies, n.Entities, n.Tokens, n.Leases))
+		namespaces = append(namespaces, Row(cmp.Or(n.Path, "root"), n.Policies, n.Entities, n.Tokens, n.Leases))
 		engines = append(engines, snapshotMountRows(n.Path, n.SecretsEngines)...)
 		methods = append(methods, snapshotMountRows(n.Path, n.AuthMethods)...)
 	}
 
-	damaged := []string{row("Damaged Record", "Mount")}
+	damaged := []string{Row("Damaged Record", "Mount")}
 	for _, d := range v.Damaged {
-		damaged = append(damaged, row(printable(d.Key), d.Mount))
+		damaged = append(damaged, Row(Printable(d.Key), d.Mount))
 	}
 	if more := v.DamagedRecords - len(v.Damaged); more > 0 {
-		damaged = append(damaged, row(fmt.Sprintf("and %d more", more), ""))
+		damaged = append(damaged, Row(fmt.Sprintf("and %d more", more), ""))
 	}
 
-	parts := []string{keyValue(
-		row("Snapshot", printable(v.Snapshot)),
-		row("Created", formatTime(v.Created)+" ("+formatAge(time.Since(v.Created))+" ago)"),
-		row("Cluster Name", v.ClusterName),
-		row("Cluster ID", v.ClusterID),
-		row("Server Version", v.ServerVersion),
-		row("Seal", sealing),
-		row("Key Term", v.KeyTerm),
-		row("Records", v.Records),
+	parts := []string{KeyValue(
+		Row("Snapshot", Printable(v.Snapshot)),
+		Row("Created", FormatTime(v.Created)+" ("+FormatAge(time.Since(v.Created))+" ago)"),
+		Row("Cluster Name", v.ClusterName),
+		Row("Cluster ID", v.ClusterID),
+		Row("Server Version", v.ServerVersion),
+		Row("Seal", sealing),
+		Row("Key Term", v.KeyTerm),
+		Row("Records", v.Records),
 	)}
 	for _, rows := range [][]string{namespaces, engines, methods, damaged} {
 		if len(rows) > 1 {
-			parts = append(parts, table(rows))
+			parts = append(parts, Table(rows))
 		}
 	}
 	return strings.Join(parts, "\n\n")
@@ -407,21 +407,21 @@ func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
 	var rows []string
 	for _, m := range mounts {
 		var contents []string
-		for _, noun := range sortedKeys(m.Contents) {
-			contents = append(contents, countOf(m.Contents[noun], strings.ReplaceAll(strings.TrimSuffix(noun, "s"), "_", " ")))
+		for _, noun := range SortedKeys(m.Contents) {
+			contents = append(contents, CountOf(m.Contents[noun], strings.ReplaceAll(strings.TrimSuffix(noun, "s"), "_", " ")))
 		}
-		rows = append(rows, row(namespace+m.Path, m.Type, strings.Join(contents, ", ")))
+		rows = append(rows, Row(namespace+m.Path, m.Type, strings.Join(contents, ", ")))
 	}
 	return rows
 }
 
 // declareLocalFormat declares -format for a command that needs no server. The returned function applies the flag.
-func declareLocalFormat(f *flag.FlagSet) func(*call) error {
+func declareLocalFormat(f *flag.FlagSet) func(*Call) error {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
-	return func(c *call) error {
-		c.options.format = cmp.Or(*format, c.env("VAULT_FORMAT"), "table")
-		if !slices.Contains([]string{"table", "json", "yaml"}, c.options.format) {
-			return usagef("Invalid output format: %s (valid: table, json, yaml)", c.options.format)
+	return func(c *Call) error {
+		c.Options.Format = cmp.Or(*format, c.Env("VAULT_FORMAT"), "table")
+		if !slices.Contains([]string{"table", "json", "yaml"}, c.Options.Format) {
+			return Usagef("Invalid output format: %s (valid: table, json, yaml)", c.Options.Format)
 		}
 		return nil
 	}

@@ -7,52 +7,52 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func unsealCommand() *command {
-	return &command{
-		name: "unseal", synopsis: "Enter an unseal key",
-		usage: "[options] [KEY]", max: 1, output: formatted,
-		help: `
+func unsealCommand() *Command {
+	return &Command{
+		Name: "unseal", Synopsis: "Enter an unseal key",
+		Usage: "[options] [KEY]", Max: 1, Output: Formatted,
+		Help: `
 Submits one unseal key. The server unseals once it has enough different keys to reach the threshold. Without KEY,
 the command prompts for the key, so the key stays out of the shell's history. With "-" or a pipe, the command reads
 the key from stdin.
 
     $ {cmd}
     Unseal Key (will be hidden):`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var reset, migrate bool
 			f.BoolVar(&reset, "reset", false, "Discard the keys entered so far.")
 			f.BoolVar(&migrate, "migrate", false, "Submit the unseal key as part of a seal migration.")
-			return func(ctx context.Context, c *call) error {
-				client, err := c.client()
+			return func(ctx context.Context, c *Call) error {
+				client, err := c.Client()
 				if err != nil {
 					return err
 				}
 				opts := &api.UnsealOpts{Reset: reset, Migrate: migrate}
 				if !reset {
 					announceRestore(ctx, c, client)
-					if opts.Key, err = c.secretArg(ctx, 0, "Unseal Key"); err != nil {
+					if opts.Key, err = c.SecretArg(ctx, 0, "Unseal Key"); err != nil {
 						return err
 					}
 				}
 				status, err := client.Sys().UnsealWithOptionsWithContext(ctx, opts)
 				if err != nil {
-					return apiError("Error unsealing", err)
+					return APIError("Error unsealing", err)
 				}
-				return apiError("Error checking leader status", printStatus(ctx, c, client, &sealStatus{SealStatusResponse: *status}))
+				return APIError("Error checking leader status", printStatus(ctx, c, client, &SealStatus{SealStatusResponse: *status}))
 			}
 		},
 	}
 }
 
 // announceRestore shows which snapshot a restored server has, before the prompt for the first key.
-func announceRestore(ctx context.Context, c *call, client *api.Client) {
-	if len(c.args) > 0 || c.ReadPassword == nil || c.options.nonInteractive {
+func announceRestore(ctx context.Context, c *Call, client *api.Client) {
+	if len(c.Args) > 0 || c.ReadPassword == nil || c.Options.NonInteractive {
 		return
 	}
 	retries := client.MaxRetries()
 	client.SetMaxRetries(0) // the unseal request reports an unreachable server
 	defer client.SetMaxRetries(retries)
-	if status, err := fetchStatus(ctx, client); err == nil && status.Restore != nil && status.Progress == 0 {
-		c.warnings(status.Warnings)
+	if status, err := FetchStatus(ctx, client); err == nil && status.Restore != nil && status.Progress == 0 {
+		c.Warnings(status.Warnings)
 	}
 }

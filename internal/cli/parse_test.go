@@ -2,19 +2,17 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"io"
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
 func parseKV(stdin io.Reader, args []string) (map[string]any, error) {
-	parser := kvParser{stdin: stdin, isSecret: func() bool { return true }}
+	parser := KVParser{Stdin: stdin, IsSecret: func() bool { return true }}
 	return parser.parse(args)
 }
 
@@ -149,38 +147,24 @@ func FuzzParseTTL(f *testing.F) {
 
 func TestHumanDuration(t *testing.T) {
 	for seconds, want := range map[int]string{0: "0s", 10: "10s", 60: "1m", 3600: "1h", 86400: "24h", 2764800: "768h", 5400: "1h30m", 3605: "1h0m5s", 600: "10m"} {
-		if got := humanSeconds(seconds); got != want {
+		if got := HumanSeconds(seconds); got != want {
 			t.Errorf("%d s is %s, want %s", seconds, got, want)
 		}
 	}
 }
 
 func TestListAndPairsFlags(t *testing.T) {
-	var l list
+	var l List
 	_ = l.Set("a, b,,c")
 	_ = l.Set("d")
-	if want := (list{"a", "b", "c", "d"}); !reflect.DeepEqual(l, want) {
+	if want := (List{"a", "b", "c", "d"}); !reflect.DeepEqual(l, want) {
 		t.Errorf("list %v, want %v", l, want)
 	}
-	var p pairs
+	var p Pairs
 	if err := p.Set("k=v=w"); err != nil || p["k"] != "v=w" {
 		t.Errorf("pairs %v, %v", p, err)
 	}
 	if p.Set("k") == nil || p.Set("=v") == nil {
 		t.Error("a pair without = or key was taken")
 	}
-}
-
-func TestLateFlags(t *testing.T) {
-	got := lateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
-	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
-		t.Errorf("late flags %q, want %q", got, want)
-	}
-}
-
-func testFlags() *flag.FlagSet {
-	f := flag.NewFlagSet("test", flag.ContinueOnError)
-	f.String("field", "", "")
-	f.Bool("detailed", false, "")
-	return f
 }

@@ -20,7 +20,7 @@ import (
 // promptPasskey opens a browser to verify or enroll a passkey for a pending login. It returns the proof for sys/mfa/validate.
 //
 // The browser sends its response only to localhost, so an attacker gains nothing by sending a victim a link to the page.
-func promptPasskey(ctx context.Context, c *call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
+func promptPasskey(ctx context.Context, c *Call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
 	step := "challenge"
 	if method.SelfEnrollmentEnabled {
 		step = "self-enroll"
@@ -30,10 +30,10 @@ func promptPasskey(ctx context.Context, c *call, client *api.Client, requestID s
 		"mfa_method_id":  method.ID,
 	})
 	if err != nil {
-		return "", apiError("Error requesting a passkey challenge", err)
+		return "", APIError("Error requesting a passkey challenge", err)
 	}
 	if challenge == nil || challenge.Data["publicKey"] == nil {
-		return "", answerf("The server's response contains no passkey challenge")
+		return "", Responsef("The server's response contains no passkey challenge")
 	}
 	options, err := json.Marshal(challenge.Data["publicKey"])
 	if err != nil {
@@ -46,7 +46,7 @@ func promptPasskey(ctx context.Context, c *call, client *api.Client, requestID s
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
 	if err != nil {
-		return "", usagef("cannot listen for the browser's response: %w", err)
+		return "", Usagef("cannot listen for the browser's response: %w", err)
 	}
 	defer listener.Close()
 
@@ -58,7 +58,7 @@ func promptPasskey(ctx context.Context, c *call, client *api.Client, requestID s
 	fragment := url.Values{"port": {port}, "state": {state}, "do": {step}, "options": {string(options)}}
 	page := passkeyOrigin(client.Address(), challenge.Data["origins"]) + "/ui/passkey#" + fragment.Encode()
 
-	openBrowser(ctx, c, "This login needs your passkey.", page)
+	OpenBrowser(ctx, c, "This login needs your passkey.", page)
 	return awaitPasskey(ctx, listener, state)
 }
 
@@ -92,7 +92,7 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 	})}
 	go server.Serve(listener) // returns on Shutdown or Close
 
-	ctx, cancel := context.WithTimeout(ctx, oidcPatience)
+	ctx, cancel := context.WithTimeout(ctx, BrowserTimeout)
 	defer cancel()
 	select {
 	case credential := <-done:
@@ -103,7 +103,7 @@ func awaitPasskey(ctx context.Context, listener net.Listener, state string) (str
 	case <-ctx.Done():
 		server.Close()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return "", answerf("Timed out waiting for the browser: log in again")
+			return "", Responsef("Timed out waiting for the browser: log in again")
 		}
 		return "", ctx.Err()
 	}

@@ -24,10 +24,10 @@ func TestPasskey(t *testing.T) {
 
 // testPasskeyLogin logs in with these constraints. codes holds the entries that the payload must contain in addition to the passkey.
 func testPasskeyLogin(t *testing.T, constraints, codes string) {
-	server := serve(t, map[string]answer{
-		"PUT auth/jwt/login":                         ok(`{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id":"r-1","mfa_constraints":{` + constraints + `}}}}`),
-		"PUT identity/mfa/method/webauthn/challenge": ok(`{"data":{"publicKey":{"challenge":"c & d","timeout":300000},"origins":["https://vault.example.com"]}}`),
-		"POST sys/mfa/validate":                      ok(methodLogin),
+	server := Serve(t, map[string]Response{
+		"PUT auth/jwt/login":                         OK(`{"auth":{"client_token":"","mfa_requirement":{"mfa_request_id":"r-1","mfa_constraints":{` + constraints + `}}}}`),
+		"PUT identity/mfa/method/webauthn/challenge": OK(`{"data":{"publicKey":{"challenge":"c & d","timeout":300000},"origins":["https://vault.example.com"]}}`),
+		"POST sys/mfa/validate":                      OK(MethodLogin),
 	})
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pages")
@@ -60,17 +60,17 @@ func testPasskeyLogin(t *testing.T, constraints, codes string) {
 			responses <- string(text)
 		}
 	}()
-	term := newTerminal(t, server)
-	delete(term.env, "VAULT_TOKEN")
-	term.password = new("123456")
-	got := term.run("login", "-method=jwt", "role=r")
-	if got.code != 0 || !strings.HasPrefix(got.stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.stdout, "hvs.new") {
+	term := NewTerminal(t, server)
+	delete(term.Env, "VAULT_TOKEN")
+	term.Password = new("123456")
+	got := term.Run("login", "-method=jwt", "role=r")
+	if got.Code != 0 || !strings.HasPrefix(got.Stderr, "This login needs your passkey. Opening a browser at:\n") || !strings.Contains(got.Stdout, "hvs.new") {
 		t.Fatalf("%+v", got)
 	}
 	if first, second := <-responses, <-responses; !strings.Contains(first, "does not belong to the login") || !strings.Contains(second, "Go back to the terminal") {
 		t.Errorf("the browser is told %q, then %q", first, second)
 	}
-	if sent := server.lines(); len(sent) != 3 || sent[2] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["{\"id\":\"k\"}"]`+codes+`},"mfa_request_id":"r-1"}` {
+	if sent := server.Lines(); len(sent) != 3 || sent[2] != `POST sys/mfa/validate {"mfa_payload":{"m-1":["{\"id\":\"k\"}"]`+codes+`},"mfa_request_id":"r-1"}` {
 		t.Errorf("it sends %q", sent)
 	}
 }

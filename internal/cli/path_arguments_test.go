@@ -24,8 +24,8 @@ func TestSpaceAroundPaths(t *testing.T) {
 // expectOutput runs a command whose arguments are separated by "|".
 func (t namesTest) expectOutput(line string, code int, want string) {
 	t.Helper()
-	t.pipe.env["VAULT_TOKEN"] = t.token
-	if got := t.pipe.run(strings.Split(line, "|")...); got.code != code || !strings.Contains(got.stdout+got.stderr, want) {
+	t.pipe.Env["VAULT_TOKEN"] = t.token
+	if got := t.pipe.Run(strings.Split(line, "|")...); got.Code != code || !strings.Contains(got.Stdout+got.Stderr, want) {
 		t.Errorf("%q: want exit code %d and %q, got %+v", line, code, want, got)
 	}
 }
@@ -143,8 +143,8 @@ func (t namesTest) resolvesWithNarrowRights() {
 	t.expect(treeData, "v2/db")
 
 	denied := t.tty
-	denied.env["VAULT_TOKEN"] = t.token
-	if got := denied.run("kv", "get", "v2/db /."); !strings.Contains(got.stderr, "policy explain -api -capability=read 'v2/data/db /.'") {
+	denied.Env["VAULT_TOKEN"] = t.token
+	if got := denied.Run("kv", "get", "v2/db /."); !strings.Contains(got.Stderr, "policy explain -api -capability=read 'v2/data/db /.'") {
 		t.Errorf("the suggestion does not name the secret exactly: %+v", got)
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// pkiGroup returns the CA commands. As in Vault, they exit with 1 on every error, because health-check uses 2 to 6 for its findings.
-func pkiGroup() *command {
-	return &command{
-		name: "pki", synopsis: "Check and create certificate authorities",
-		help: "Checks PKI mounts, shows which CA signed a certificate, and creates intermediate CAs.",
-		sub:  []*command{pkiHealthCommand(), pkiIssueCommand(), pkiListCommand(), pkiReissueCommand(), pkiVerifyCommand()},
+// PKIGroup returns the CA commands. As in Vault, they exit with 1 on every error, because health-check uses 2 to 6 for its findings.
+func PKIGroup() *Command {
+	return &Command{
+		Name: "pki", Synopsis: "Check and create certificate authorities",
+		Help: "Checks PKI mounts, shows which CA signed a certificate, and creates intermediate CAs.",
+		Sub:  []*Command{pkiHealthCommand(), pkiIssueCommand(), pkiListCommand(), pkiReissueCommand(), pkiVerifyCommand()},
 	}
 }
 
@@ -50,15 +50,15 @@ func readPKICertificate(ctx context.Context, client *api.Client, path string) (*
 
 	secret, err := client.Logical().ReadWithContext(ctx, from)
 	if err != nil {
-		return nil, usagef("Error reading %s: %w", path, err)
+		return nil, Usagef("Error reading %s: %w", path, err)
 	}
 	if secret == nil || secret.Data["certificate"] == nil {
-		return nil, usagef("There is no certificate at %s: pass the path of an issuer, such as pki/issuer/default", path)
+		return nil, Usagef("There is no certificate at %s: pass the path of an issuer, such as pki/issuer/default", path)
 	}
 
 	certs, err := usertext.Certificates(strings.Join(pemChain(secret), "\n"), usertext.AnyPurpose)
 	if err != nil {
-		return nil, usagef("Error reading %s: %w", path, err)
+		return nil, Usagef("Error reading %s: %w", path, err)
 	}
 	name, _ := secret.Data["issuer_name"].(string)
 	return &pkiCertificate{certs[0], certs, name}, nil
@@ -78,7 +78,7 @@ func pemChain(secret *api.Secret) []string {
 func listIssuers(ctx context.Context, client *api.Client, mount string) (ids []string, names map[string]string, err error) {
 	secret, err := client.Logical().ListWithContext(ctx, mount+"/issuers")
 	if err != nil {
-		return nil, nil, usagef("Error listing the issuers of %s: %w", mount, err)
+		return nil, nil, Usagef("Error listing the issuers of %s: %w", mount, err)
 	}
 	if secret == nil {
 		return nil, nil, nil
@@ -90,5 +90,5 @@ func listIssuers(ctx context.Context, client *api.Client, mount string) (ids []s
 		fields, _ := info.(map[string]any)
 		names[id], _ = fields["issuer_name"].(string)
 	}
-	return sortedKeys(names), names, nil
+	return SortedKeys(names), names, nil
 }

@@ -17,18 +17,18 @@ type healthOptions struct {
 	list, defaultDisabled bool
 }
 
-func pkiHealthCommand() *command {
-	return &command{
-		name: "health-check", synopsis: "Check a PKI mount for expiring CAs and risky settings", activity: "Checking the engine",
-		usage: "[options] MOUNT", max: 1, output: formatted,
-		help: `
+func pkiHealthCommand() *Command {
+	return &Command{
+		Name: "health-check", Synopsis: "Check a PKI mount for expiring CAs and risky settings", Activity: "Checking the engine",
+		Usage: "[options] MOUNT", Max: 1, Output: Formatted,
+		Help: `
 Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing.
 
     $ {cmd} pki_int
 
 The exit code reflects the worst finding: 0 for no finding, 2 for informational, 3 for warning and 4 for critical.
 The exit code is 5 if the server is too old for a check, 6 if the token lacks a permission, and 1 on an error.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var o healthOptions
 			f.StringVar(&o.file, "health-config", "",
 				"JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
@@ -42,7 +42,7 @@ The exit code is 5 if the server is too old for a check, 6 if the token lacks a 
 	}
 }
 
-func (o *healthOptions) run(ctx context.Context, c *call) error {
+func (o *healthOptions) run(ctx context.Context, c *Call) error {
 	severities := map[string]pkihealth.Status{
 		"default":       pkihealth.Informational,
 		"informational": pkihealth.Informational,
@@ -53,27 +53,27 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 	lowest, known := severities[o.indicator]
 	switch {
 	case !known:
-		return usagef("-return-indicator must be default, informational, warning, critical or permission")
+		return Usagef("-return-indicator must be default, informational, warning, critical or permission")
 	case o.list:
-		return c.print(pkihealth.Defaults(), func() string {
+		return c.Print(pkihealth.Defaults(), func() string {
 			text, _ := json.MarshalIndent(pkihealth.Defaults(), "", "  ") // strings and numbers always encode
 			return "Default health check config:\n" + string(text)
 		})
-	case len(c.args) == 0:
-		return usagef("Name the mount to check, such as pki")
+	case len(c.Args) == 0:
+		return Usagef("Name the mount to check, such as pki")
 	}
 
 	config, err := o.config(c)
 	if err != nil {
-		return usagef("Error reading %s: %w", o.file, err)
+		return Usagef("Error reading %s: %w", o.file, err)
 	}
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}
-	results, err := config.Run(ctx, client, cleanPath(c.args[0]))
+	results, err := config.Run(ctx, client, CleanPath(c.Args[0]))
 	if err != nil {
-		return usagef("Error checking the mount: %w", err)
+		return Usagef("Error checking the mount: %w", err)
 	}
 
 	byCheck := map[string][]pkihealth.Finding{}
@@ -85,16 +85,16 @@ func (o *healthOptions) run(ctx context.Context, c *call) error {
 		}
 	}
 
-	if err := c.print(byCheck, func() string { return healthTables(results) }); err != nil {
+	if err := c.Print(byCheck, func() string { return healthTables(results) }); err != nil {
 		return err
 	}
 	if worst < lowest {
 		return nil
 	}
-	return silent(int(worst))
+	return Silent(int(worst))
 }
 
-func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
+func (o *healthOptions) config(c *Call) (pkihealth.Config, error) {
 	config := pkihealth.Defaults()
 	if o.defaultDisabled {
 		config.DisableAll()
@@ -118,7 +118,7 @@ func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
 
 	unknown, err := config.Merge(file)
 	for _, name := range unknown {
-		c.complain(ansiYellow,
+		c.Warn(
 			fmt.Sprintf("WARNING! %s: there is no check %q. Run with -list to see the names of all checks.", o.file, name))
 	}
 	return config, err
@@ -127,11 +127,11 @@ func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
 func healthTables(results []pkihealth.Result) string {
 	var tables []string
 	for _, r := range results {
-		rows := []string{row("status", "endpoint", "message")}
+		rows := []string{Row("status", "endpoint", "message")}
 		for _, f := range r.Findings {
-			rows = append(rows, row(f.Status, f.Endpoint, f.Message))
+			rows = append(rows, Row(f.Status, f.Endpoint, f.Message))
 		}
-		tables = append(tables, r.Check+"\n"+strings.Repeat("-", len(r.Check))+"\n"+table(rows))
+		tables = append(tables, r.Check+"\n"+strings.Repeat("-", len(r.Check))+"\n"+Table(rows))
 	}
 	return strings.Join(tables, "\n\n\n")
 }

@@ -29,28 +29,28 @@ func (i *intermediate) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
 
-func pkiIssueCommand() *command {
-	return &command{
-		name: "issue", synopsis: "Create an intermediate CA",
-		usage: "[options] PARENT CHILD_MOUNT K=V...", min: 3, max: -1, output: fielded,
-		help: `
+func pkiIssueCommand() *Command {
+	return &Command{
+		Name: "issue", Synopsis: "Create an intermediate CA",
+		Usage: "[options] PARENT CHILD_MOUNT K=V...", Min: 3, Max: -1, Output: Fielded,
+		Help: `
 Generates a key and a CSR in CHILD_MOUNT, and signs the CSR with the issuer PARENT. The command then imports the
 certificate with its chain, and prints the new issuer. The K=V arguments are parameters for intermediate/generate
 and sign-intermediate.
 
     $ {cmd} -issuer_name=web pki/issuer/root pki_int common_name="Web CA" key_type=ec ttl=43800h`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var i intermediate
 			i.registerFlags(f)
 
-			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
-				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[1])
-				i.data, err = c.data(2)
+			return Request(func(ctx context.Context, c *Call, client *api.Client) (err error) {
+				i.parent, i.mount = CleanPath(c.Args[0]), CleanPath(c.Args[1])
+				i.data, err = c.Data(2)
 				if err != nil {
 					return err
 				}
 				return i.create(ctx, c, client)
-			}).action()
+			}).Action()
 		},
 	}
 }
@@ -58,11 +58,11 @@ and sign-intermediate.
 // check catches errors that would leave a half-created CA. It returns the parent's certificate.
 func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCertificate, error) {
 	if !slices.Contains([]string{"internal", "existing", "kms"}, i.keySource) {
-		return nil, usagef("-type must be internal, existing or kms. This command cannot export the private key; "+
+		return nil, Usagef("-type must be internal, existing or kms. This command cannot export the private key; "+
 			"for that, write to %s/intermediate/generate/exported", i.mount)
 	}
 	if issuerPath(i.parent) == "" {
-		return nil, usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
+		return nil, Usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
 	}
 
 	i.parent = issuerPath(i.parent)
@@ -75,7 +75,7 @@ func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCerti
 		return nil, err
 	}
 	if i.name != "" && slices.Contains(slices.Collect(maps.Values(names)), i.name) {
-		return nil, usagef("%s already has an issuer named %s: choose another -issuer_name", i.mount, i.name)
+		return nil, Usagef("%s already has an issuer named %s: choose another -issuer_name", i.mount, i.name)
 	}
 
 	return readPKICertificate(ctx, client, i.parent)
@@ -99,7 +99,7 @@ func (i *intermediate) splitParams() (generate, sign map[string]any) {
 	return generate, sign
 }
 
-func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) error {
+func (i *intermediate) create(ctx context.Context, c *Call, client *api.Client) error {
 	parent, err := i.check(ctx, client)
 	if err != nil {
 		return err
@@ -108,42 +108,42 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	generate, sign := i.splitParams()
 	csr, err := writeForData(ctx, client, i.mount+"/intermediate/generate/"+i.keySource, generate)
 	if err != nil {
-		return usagef("Error generating a CSR in %s: %w", i.mount, err)
+		return Usagef("Error generating a CSR in %s: %w", i.mount, err)
 	}
 
 	sign["csr"] = csr.Data["csr"]
 	signed, err := writeForData(ctx, client, i.parent+"/sign-intermediate", sign)
 	if err != nil {
 		if i.keySource == "existing" {
-			return usagef("Error signing with %s: %w", i.parent, err)
+			return Usagef("Error signing with %s: %w", i.parent, err)
 		}
-		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. "+
+		return Usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. "+
 			"Delete it, or try again with -type=existing and key_ref=<key ID> to reuse it.", i.parent, err, i.mount, csr.Data["key_id"])
 	}
-	c.warnings(signed.Warnings)
+	c.Warnings(signed.Warnings)
 
 	chain := pemChain(signed)
 	cert, parentChain := chain[0], chain[1:]
 	id, err := i.importIssuer(ctx, client, cert)
 	if err != nil {
-		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. "+
+		return Usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. "+
 			"Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, cert)
 	}
 
 	if err := i.rename(ctx, client, id, i.name); err != nil {
-		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. "+
+		return Usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. "+
 			"To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, parentChain); err != nil {
-		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. "+
+		return Usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. "+
 			"Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)
 	}
 
 	issuer, err := client.Logical().ReadWithContext(ctx, i.mount+"/issuer/"+id)
 	if err != nil || issuer == nil {
-		return usagef("Created %s/issuer/%s, but cannot read it: %w", i.mount, id, cmp.Or(err, errNoData))
+		return Usagef("Created %s/issuer/%s, but cannot read it: %w", i.mount, id, cmp.Or(err, errNoData))
 	}
-	return c.printSecret(issuer)
+	return c.PrintSecret(issuer)
 }
 
 var errNoData = errors.New("the response has no data")

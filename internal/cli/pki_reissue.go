@@ -17,45 +17,45 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func pkiReissueCommand() *command {
-	return &command{
-		name: "reissue", synopsis: "Create an intermediate CA based on an existing one",
-		usage: "[options] PARENT TEMPLATE CHILD_MOUNT [K=V...]", min: 3, max: -1, output: fielded,
-		help: `
+func pkiReissueCommand() *Command {
+	return &Command{
+		Name: "reissue", Synopsis: "Create an intermediate CA based on an existing one",
+		Usage: "[options] PARENT TEMPLATE CHILD_MOUNT [K=V...]", Min: 3, Max: -1, Output: Fielded,
+		Help: `
 Works like "pki issue", but copies the subject, alternative names, constraints, lifetime and key type from the
 existing issuer TEMPLATE. The K=V arguments override the copied values. With -type=existing, the new issuer reuses
 TEMPLATE's key.
 
     $ {cmd} -issuer_name=web-2 pki/issuer/root pki_int/issuer/web pki_int`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var i intermediate
 			i.registerFlags(f)
 
-			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
-				i.parent, i.mount = cleanPath(c.args[0]), cleanPath(c.args[2])
-				i.data, err = c.data(3)
+			return Request(func(ctx context.Context, c *Call, client *api.Client) (err error) {
+				i.parent, i.mount = CleanPath(c.Args[0]), CleanPath(c.Args[2])
+				i.data, err = c.Data(3)
 				if err != nil {
 					return err
 				}
 
-				if err := i.copyTemplate(ctx, c, client, cleanPath(c.args[1])); err != nil {
+				if err := i.copyTemplate(ctx, c, client, CleanPath(c.Args[1])); err != nil {
 					return err
 				}
 				return i.create(ctx, c, client)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // copyTemplate adds the template's values for the parameters that the user left out.
-func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Client, path string) error {
+func (i *intermediate) copyTemplate(ctx context.Context, c *Call, client *api.Client, path string) error {
 	template, err := readPKICertificate(ctx, client, path)
 	if err != nil {
 		return err
 	}
 	if lost := notCopied(template.Certificate); len(lost) > 0 {
-		c.complain(ansiYellow, "WARNING! sign-intermediate has no parameters for these parts of "+path+", so the new issuer lacks them: "+
-			strings.Join(lost, ", ")+". Check the new issuer before you use it.")
+		c.Warn("WARNING! sign-intermediate has no parameters for these parts of " + path + ", so the new issuer lacks them: " +
+			strings.Join(lost, ", ") + ". Check the new issuer before you use it.")
 	}
 
 	data := certificateParameters(template.Certificate)
@@ -69,10 +69,10 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 	case i.keySource == "existing" && i.data["key_ref"] == nil:
 		issuer, err := client.Logical().ReadWithContext(ctx, cmp.Or(issuerPath(path), path))
 		if err != nil {
-			return usagef("Error reading the key ID of %s (you can set key_ref instead): %w", path, err)
+			return Usagef("Error reading the key ID of %s (you can set key_ref instead): %w", path, err)
 		}
 		if issuer == nil || issuer.Data["key_id"] == nil || issuer.Data["key_id"] == "" {
-			return usagef("%s has no key on this server: set key_ref, or leave out -type=existing", path)
+			return Usagef("%s has no key on this server: set key_ref, or leave out -type=existing", path)
 		}
 		data["key_ref"] = issuer.Data["key_id"]
 	}

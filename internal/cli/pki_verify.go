@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func pkiVerifyCommand() *command {
-	return &command{
-		name: "verify-sign", synopsis: "Show whether a given CA signed a certificate",
-		usage: "[options] PARENT CHILD", min: 2, max: 2, output: formatted,
-		help: `
+func pkiVerifyCommand() *Command {
+	return &Command{
+		Name: "verify-sign", Synopsis: "Show whether a given CA signed a certificate",
+		Usage: "[options] PARENT CHILD", Min: 2, Max: 2, Output: Formatted,
+		Help: `
 Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. The command exits with 0 even if a check
 fails.
 
@@ -27,19 +27,19 @@ fails.
   key_id_match     CHILD's authority key ID is PARENT's subject key ID
   path_match       PARENT is in CHILD's ca_chain
   trust_match      a client that trusts PARENT accepts CHILD with that chain`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			parent, err := readPKICertificate(ctx, client, cleanPath(c.args[0]))
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			parent, err := readPKICertificate(ctx, client, CleanPath(c.Args[0]))
 			if err != nil {
 				return err
 			}
-			child, err := readPKICertificate(ctx, client, cleanPath(c.args[1]))
+			child, err := readPKICertificate(ctx, client, CleanPath(c.Args[1]))
 			if err != nil {
 				return err
 			}
 
 			matches := compareIssuer(parent, child)
-			return c.print(matches, func() string {
-				return "issuer:" + cleanPath(c.args[0]) + "\nissued:" + cleanPath(c.args[1]) + "\n\n" +
+			return c.Print(matches, func() string {
+				return "issuer:" + CleanPath(c.Args[0]) + "\nissued:" + CleanPath(c.Args[1]) + "\n\n" +
 					matchTable("field", "value", matches)
 			})
 		}),
@@ -69,23 +69,23 @@ func compareIssuer(parent, child *pkiCertificate) map[string]bool {
 }
 
 func matchTable(left, right string, matches map[string]bool) string {
-	rows := []string{row(left, right)}
-	for _, name := range sortedKeys(matches) {
-		rows = append(rows, row(name, matches[name]))
+	rows := []string{Row(left, right)}
+	for _, name := range SortedKeys(matches) {
+		rows = append(rows, Row(name, matches[name]))
 	}
-	return table(rows)
+	return Table(rows)
 }
 
-func pkiListCommand() *command {
-	return &command{
-		name: "list-intermediates", synopsis: "List the issuers that a CA signed",
-		usage: "[options] PARENT [CHILD...]", min: 1, max: -1, output: formatted,
-		help: `
+func pkiListCommand() *Command {
+	return &Command{
+		Name: "list-intermediates", Synopsis: "List the issuers that a CA signed",
+		Usage: "[options] PARENT [CHILD...]", Min: 1, Max: -1, Output: Formatted,
+		Help: `
 Shows whether PARENT signed each of the given issuers. Each CHILD argument is one issuer or a whole mount. If you
 pass no CHILD, the command searches all PKI mounts, and the token must be able to read sys/mounts.
 
     $ {cmd} -use_names pki/issuer/root`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			required := map[string]*bool{
 				"subject_match": f.Bool("subject_match", true,
 					"Require that the child's issuer name is PARENT's subject. On by default."),
@@ -98,15 +98,15 @@ pass no CHILD, the command searches all PKI mounts, and the token must be able t
 			}
 			useNames := f.Bool("use_names", false, "Show each issuer by its name, if it has one, instead of by its ID.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				return listIntermediates(ctx, c, client, required, *useNames)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func listIntermediates(ctx context.Context, c *call, client *api.Client, required map[string]*bool, useNames bool) error {
-	parent, err := readPKICertificate(ctx, client, cleanPath(c.args[0]))
+func listIntermediates(ctx context.Context, c *Call, client *api.Client, required map[string]*bool, useNames bool) error {
+	parent, err := readPKICertificate(ctx, client, CleanPath(c.Args[0]))
 	if err != nil {
 		return err
 	}
@@ -129,12 +129,12 @@ func listIntermediates(ctx context.Context, c *call, client *api.Client, require
 			}
 		}
 	}
-	return c.print(signed, func() string { return matchTable("intermediate", "match?", signed) })
+	return c.Print(signed, func() string { return matchTable("intermediate", "match?", signed) })
 }
 
 // childIssuers returns the paths of the issuers that the arguments after PARENT name.
-func childIssuers(ctx context.Context, c *call, client *api.Client, useNames bool) (paths []string, err error) {
-	children := c.args[1:]
+func childIssuers(ctx context.Context, c *Call, client *api.Client, useNames bool) (paths []string, err error) {
+	children := c.Args[1:]
 	if len(children) == 0 {
 		children, err = pkiMounts(ctx, client)
 		if err != nil {
@@ -143,7 +143,7 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 	}
 
 	for _, child := range children {
-		child = cleanPath(child)
+		child = CleanPath(child)
 		if issuerPath(child) != "" {
 			paths = append(paths, child)
 			continue
@@ -153,9 +153,9 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 		if err != nil {
 			return nil, err
 		}
-		namedByUser := len(c.args) > 1
+		namedByUser := len(c.Args) > 1
 		if len(ids) == 0 && namedByUser {
-			c.complain(ansiYellow, "WARNING! "+child+" is not a PKI mount with issuers.")
+			c.Warn("WARNING! " + child + " is not a PKI mount with issuers.")
 		}
 
 		for _, ref := range ids {
@@ -171,10 +171,10 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 func pkiMounts(ctx context.Context, client *api.Client) (paths []string, err error) {
 	mounts, err := client.Sys().ListMountsWithContext(ctx)
 	if err != nil {
-		return nil, usagef("Error listing the mounts (you can pass the mounts as CHILD arguments instead): %w", err)
+		return nil, Usagef("Error listing the mounts (you can pass the mounts as CHILD arguments instead): %w", err)
 	}
 
-	for _, path := range sortedKeys(mounts) {
+	for _, path := range SortedKeys(mounts) {
 		if mounts[path].Type == "pki" {
 			paths = append(paths, strings.TrimSuffix(path, "/"))
 		}

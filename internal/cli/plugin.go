@@ -9,45 +9,45 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func pluginGroup() *command {
-	return &command{
-		name: "plugin", synopsis: "Manage the plugin catalog",
-		help: "The catalog lists the built-in secrets engines, auth methods and databases, and the plugins that you register.",
-		sub: []*command{
+func PluginGroup() *Command {
+	return &Command{
+		Name: "plugin", Synopsis: "Manage the plugin catalog",
+		Help: "The catalog lists the built-in secrets engines, auth methods and databases, and the plugins that you register.",
+		Sub: []*Command{
 			pluginDeregisterCommand(), pluginInfoCommand(), pluginListCommand(), pluginRegisterCommand(),
-			pluginReloadCommand(), pluginReloadStatusCommand(), pluginRuntimeCommand(), absent("pin"),
+			pluginReloadCommand(), pluginReloadStatusCommand(), pluginRuntimeCommand(), Absent("pin"),
 		},
 	}
 }
 
-func pluginListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List built-in and registered plugins",
-		usage: "[options] [TYPE]", max: 1, output: formatted,
-		help: "Lists the secrets engines and auth methods that can be enabled. TYPE (auth, secret or database) filters the list.",
-		setup: func(f *flag.FlagSet) action {
+func pluginListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List built-in and registered plugins",
+		Usage: "[options] [TYPE]", Max: 1, Output: Formatted,
+		Help: "Lists the secrets engines and auth methods that can be enabled. TYPE (auth, secret or database) filters the list.",
+		Setup: func(f *flag.FlagSet) Action {
 			var detailed bool
 			f.BoolVar(&detailed, "detailed", false, "Print more details, such as whether each plugin is still supported.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				kind := api.PluginTypeUnknown
-				if len(c.args) > 0 {
+				if len(c.Args) > 0 {
 					var err error
-					if kind, err = api.ParsePluginType(c.args[0]); err != nil {
-						return usagef("Error parsing type %q: it must be auth, secret or database", c.args[0])
+					if kind, err = api.ParsePluginType(c.Args[0]); err != nil {
+						return Usagef("Error parsing type %q: it must be auth, secret or database", c.Args[0])
 					}
 				}
 				listed, err := client.Sys().ListPluginsWithContext(ctx, &api.ListPluginsInput{Type: kind})
 				if err != nil {
-					return apiError("Error listing available plugins", err)
+					return APIError("Error listing available plugins", err)
 				}
 				return printPlugins(c, listed, kind, detailed)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // printPlugins prints the plugins of a type, sorted by type and name. Its JSON has the names by type and "details"; with detailed, it is only the details.
-func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType, detailed bool) error {
+func printPlugins(c *Call, listed *api.ListPluginsResponse, kind api.PluginType, detailed bool) error {
 	plugins := slices.DeleteFunc(slices.Clone(listed.Details), func(p api.PluginDetails) bool {
 		return kind != api.PluginTypeUnknown && p.Type != kind.String()
 	})
@@ -66,7 +66,7 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 		}
 		data = withDetails
 	}
-	return c.print(data, func() string {
+	return c.Print(data, func() string {
 		heads, typed := []any{"Name", "Type", "Version"}, kind != api.PluginTypeUnknown
 		if detailed {
 			heads = append(heads, "Container", "Deprecation Status")
@@ -76,7 +76,7 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 			if typed && !detailed { // the type is the same in every row
 				cells = slices.Delete(cells, 1, 2)
 			}
-			rows = append(rows, row(cells...))
+			rows = append(rows, Row(cells...))
 		}
 		add(heads)
 		for _, p := range plugins {
@@ -86,65 +86,65 @@ func printPlugins(c *call, listed *api.ListPluginsResponse, kind api.PluginType,
 			}
 			add(cells)
 		}
-		return table(rows)
+		return Table(rows)
 	})
 }
 
-func pluginInfoCommand() *command {
-	return &command{
-		name: "info", synopsis: "Print the details of a plugin",
-		usage: "[options] TYPE NAME", min: 2, max: 2, output: fielded,
-		help: `
+func pluginInfoCommand() *Command {
+	return &Command{
+		Name: "info", Synopsis: "Print the details of a plugin",
+		Usage: "[options] TYPE NAME", Min: 2, Max: 2, Output: Fielded,
+		Help: `
 Prints the catalog entry of a plugin. TYPE is auth, secret or database.
 
     $ {cmd} secret kv`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var version string
 			f.StringVar(&version, "version", "", "Version of the plugin. Built-in plugins have no version.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				kind, err := api.ParsePluginType(c.args[0])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				kind, err := api.ParsePluginType(c.Args[0])
 				if err != nil {
-					return usagef("Error parsing type %q: it must be auth, secret or database", c.args[0])
+					return Usagef("Error parsing type %q: it must be auth, secret or database", c.Args[0])
 				}
-				name := c.args[1]
+				name := c.Args[1]
 				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
 				if err != nil {
-					return apiError("Error reading plugin named "+name, err)
+					return APIError("Error reading plugin named "+name, err)
 				}
 				if found == nil {
-					return answerf("No value found for plugin %q", name)
+					return Responsef("No value found for plugin %q", name)
 				}
-				return c.printSecret(&api.Secret{Data: map[string]any{
+				return c.PrintSecret(&api.Secret{Data: map[string]any{
 					"args": found.Args, "builtin": found.Builtin, "command": found.Command, "name": found.Name, "oci_image": found.OCIImage,
 					"runtime": found.Runtime, "sha256": found.SHA256, "deprecation_status": found.DeprecationStatus, "version": found.Version,
 				}})
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func versionHistoryCommand() *command {
-	return &command{
-		name: "version-history", synopsis: "Print the cluster's version history",
-		usage: "[options]", output: formatted,
-		help: "Prints the server versions that this cluster has run, oldest first, with their installation times.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+func VersionHistoryCommand() *Command {
+	return &Command{
+		Name: "version-history", Synopsis: "Print the cluster's version history",
+		Usage: "[options]", Output: Formatted,
+		Help: "Prints the server versions that this cluster has run, oldest first, with their installation times.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
 			secret, err := client.Logical().ListWithContext(ctx, "sys/version-history")
 			if err != nil {
-				return apiError("Error reading version history", err)
+				return APIError("Error reading version history", err)
 			}
 			if secret == nil || secret.Data == nil {
-				return answerf("No version history found")
+				return Responsef("No version history found")
 			}
-			return c.print(secret, func() string {
-				rows := []string{row("Version", "Installation Time", "Build Date")}
+			return c.Print(secret, func() string {
+				rows := []string{Row("Version", "Installation Time", "Build Date")}
 				known, _ := secret.Data["key_info"].(map[string]any)
-				for _, version := range texts(secret.Data["keys"]) {
+				for _, version := range Strings(secret.Data["keys"]) {
 					info, _ := known[version].(map[string]any)
 					built, _ := info["build_date"].(string)
-					rows = append(rows, row(version, info["timestamp_installed"], built))
+					rows = append(rows, Row(version, info["timestamp_installed"], built))
 				}
-				return table(rows)
+				return Table(rows)
 			})
 		}),
 	}

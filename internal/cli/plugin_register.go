@@ -11,35 +11,35 @@ import (
 
 const noContainerPlugins = "plugins do not run in containers. Put the binary into plugin_directory, and register it with -sha256"
 
-func pluginRegisterCommand() *command {
-	return &command{
-		name: "register", synopsis: "Add a plugin to the catalog",
-		usage: "[options] TYPE NAME", min: 1, max: 2, output: plain,
-		help: `
+func pluginRegisterCommand() *Command {
+	return &Command{
+		Name: "register", Synopsis: "Add a plugin to the catalog",
+		Usage: "[options] TYPE NAME", Min: 1, Max: 2, Output: Plain,
+		Help: `
 Registers a plugin whose binary is in the server's plugin_directory. TYPE is auth, secret or database. A plugin
 that is already running uses the new registration after "{program} plugin reload".
 
     $ {cmd} -sha256=d3f0a8b... -version=v1.0.0 secret my-plugin`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var in api.RegisterPluginInput
 			f.StringVar(&in.SHA256, "sha256", "", "SHA-256 checksum of the binary, in hexadecimal. Required.")
 			f.StringVar(&in.Command, "command", "", "Name of the binary in plugin_directory. The default is NAME.")
 			f.StringVar(&in.Version, "version", "", "Semantic version to register, such as v1.0.0.")
-			f.Var((*values)(&in.Args), "args", "`Argument` for the plugin. May be given more than once.")
-			f.Var((*values)(&in.Env), "env", "Environment variable for the plugin, as `key=value`. May be given more than once.")
-			refuseString(f, "oci_image", noContainerPlugins)
-			refuseString(f, "runtime", noContainerPlugins)
-			refuseBool(f, "download",
+			f.Var((*Values)(&in.Args), "args", "`Argument` for the plugin. May be given more than once.")
+			f.Var((*Values)(&in.Env), "env", "Environment variable for the plugin, as `key=value`. May be given more than once.")
+			RefuseString(f, "oci_image", noContainerPlugins)
+			RefuseString(f, "runtime", noContainerPlugins)
+			RefuseBool(f, "download",
 				"the server does not download plugins. Put the binary into plugin_directory, and register it with -sha256")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) (err error) {
 				if in.SHA256 == "" {
-					return usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
+					return Usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
 				}
 
-				in.Name = c.args[len(c.args)-1]
-				if len(c.args) == 2 { // as in Vault, the type is optional
-					in.Type, err = pluginTypeArgument(c.args[0])
+				in.Name = c.Args[len(c.Args)-1]
+				if len(c.Args) == 2 { // as in Vault, the type is optional
+					in.Type, err = pluginTypeArgument(c.Args[0])
 					if err != nil {
 						return err
 					}
@@ -50,12 +50,12 @@ that is already running uses the new registration after "{program} plugin reload
 
 				resp, err := client.Sys().RegisterPluginWithContextDetailed(ctx, &in)
 				if err != nil {
-					return apiError("Error registering plugin "+in.Name, err)
+					return APIError("Error registering plugin "+in.Name, err)
 				}
-				c.warnings(resp.Warnings)
-				c.printf("Success! Registered plugin: %s", in.Name)
+				c.Warnings(resp.Warnings)
+				c.Printf("Success! Registered plugin: %s", in.Name)
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
@@ -64,60 +64,60 @@ that is already running uses the new registration after "{program} plugin reload
 func pluginTypeArgument(text string) (api.PluginType, error) {
 	kind, err := api.ParsePluginType(text)
 	if err != nil {
-		return kind, answerf("Error parsing type %q: it must be auth, secret or database", text)
+		return kind, Responsef("Error parsing type %q: it must be auth, secret or database", text)
 	}
 	return kind, nil
 }
 
-func pluginDeregisterCommand() *command {
-	return &command{
-		name: "deregister", synopsis: "Remove a plugin from the catalog",
-		usage: "[options] TYPE NAME", min: 2, max: 2, output: plain,
-		help: `
+func pluginDeregisterCommand() *Command {
+	return &Command{
+		Name: "deregister", Synopsis: "Remove a plugin from the catalog",
+		Usage: "[options] TYPE NAME", Min: 2, Max: 2, Output: Plain,
+		Help: `
 Removes one version of a plugin from the catalog. The command succeeds even if that version is not registered.
 
     $ {cmd} -version=v1.0.0 secret my-plugin`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var version string
 			f.StringVar(&version, "version", "",
 				"Version of the plugin to remove. By default, the command removes the catalog entry that has no version.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				kind, err := pluginTypeArgument(c.args[0])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				kind, err := pluginTypeArgument(c.Args[0])
 				if err != nil {
 					return err
 				}
-				name := c.args[1]
+				name := c.Args[1]
 
 				// The read only improves the message, so continue if the token may only delete.
 				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
 				if resp, ok := errors.AsType[*api.ResponseError](err); ok && resp.StatusCode == http.StatusNotFound {
-					c.printf("Nothing to remove: the catalog has no %s plugin %q with version %q", kind, name, version)
+					c.Printf("Nothing to remove: the catalog has no %s plugin %q with version %q", kind, name, version)
 					return nil
 				}
 				if found != nil && found.Builtin {
-					return answerf("Cannot deregister %s plugin %q: it is built into the server", kind, name)
+					return Responsef("Cannot deregister %s plugin %q: it is built into the server", kind, name)
 				}
 
 				in := &api.DeregisterPluginInput{Name: name, Type: kind, Version: version}
 				if err := client.Sys().DeregisterPluginWithContext(ctx, in); err != nil {
-					return apiError("Error deregistering plugin "+name, err)
+					return APIError("Error deregistering plugin "+name, err)
 				}
-				c.printf("Success! Deregistered %s plugin: %s", kind, name)
+				c.Printf("Success! Deregistered %s plugin: %s", kind, name)
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func pluginRuntimeCommand() *command {
-	return &command{
-		name: "runtime", synopsis: "Not supported: plugins do not run in containers",
-		max: -1, output: plain, verbatim: true,
-		help: "Always fails: plugins run only as binaries in plugin_directory.",
-		setup: func(*flag.FlagSet) action {
-			return func(context.Context, *call) error {
-				return usagef("Cannot manage plugin runtimes: %s", noContainerPlugins)
+func pluginRuntimeCommand() *Command {
+	return &Command{
+		Name: "runtime", Synopsis: "Not supported: plugins do not run in containers",
+		Max: -1, Output: Plain, Verbatim: true,
+		Help: "Always fails: plugins run only as binaries in plugin_directory.",
+		Setup: func(*flag.FlagSet) Action {
+			return func(context.Context, *Call) error {
+				return Usagef("Cannot manage plugin runtimes: %s", noContainerPlugins)
 			}
 		},
 	}

@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-func policyGroup() *command {
-	return &command{
-		name: "policy", synopsis: "Manage ACL policies",
-		help: "A policy defines which paths a token can access, and with which capabilities.",
-		sub: []*command{
+func PolicyGroup() *Command {
+	return &Command{
+		Name: "policy", Synopsis: "Manage ACL policies",
+		Help: "A policy defines which paths a token can access, and with which capabilities.",
+		Sub: []*Command{
 			policyDeleteCommand(), policyExplainCommand(), policyFmtCommand(), policyListCommand(), policyReadCommand(),
 			policyReviewCommand(), policyWhoCommand(), policyWriteCommand(),
 		},
@@ -29,11 +29,11 @@ func policyGroup() *command {
 
 func policyName(arg string) string { return strings.TrimSpace(strings.ToLower(arg)) }
 
-func policyWriteCommand() *command {
-	return &command{
-		name: "write", synopsis: "Create or replace a policy",
-		usage: "[options] NAME PATH", min: 2, max: 2, output: formatted,
-		help: `
+func policyWriteCommand() *Command {
+	return &Command{
+		Name: "write", Synopsis: "Create or replace a policy",
+		Usage: "[options] NAME PATH", Min: 2, Max: 2, Output: Formatted,
+		Help: `
 Creates a policy, or replaces the policy with that name. PATH is a file, or "-" for stdin:
 
     $ {cmd} my-policy - <<EOF
@@ -41,37 +41,37 @@ Creates a policy, or replaces the policy with that name. PATH is a file, or "-" 
       capabilities = ["read"]
     }
     EOF`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			dryRun := f.Bool("dry-run", false, "Show who would gain or lose access to existing KV secrets, without writing the policy.")
 			limit := f.Int("limit", 0, "With -dry-run, the maximum number of results (1000 by default). If set, this is also the maximum number of secrets listed per access change (20 by default).")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				name := policyName(c.args[0])
-				rules, err := fileOrStdin(c, c.args[1])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				name := policyName(c.Args[0])
+				rules, err := fileOrStdin(c, c.Args[1])
 				if err != nil {
-					return usagef("Error reading policy: %w", err)
+					return Usagef("Error reading policy: %w", err)
 				}
 				if *dryRun {
 					return previewPolicy(ctx, c, client, name, rules, *limit)
 				}
-				if c.given("limit") {
-					return usagef("-limit needs -dry-run. Nothing was written")
+				if c.Given("limit") {
+					return Usagef("-limit needs -dry-run. Nothing was written")
 				}
-				c.options.format = "table" // a real write prints its warnings whatever VAULT_FORMAT says
+				c.Options.Format = "table" // a real write prints its warnings whatever VAULT_FORMAT says
 				answer, err := client.Logical().WriteWithContext(ctx, "sys/policies/acl/"+name, map[string]any{"policy": rules})
 				if err != nil {
-					return apiError("Error uploading policy", err)
+					return APIError("Error uploading policy", err)
 				}
-				c.printf("Success! Uploaded policy: %s", c.outName(name))
+				c.Printf("Success! Uploaded policy: %s", c.OutName(name))
 				if answer != nil {
-					c.warnings(answer.Warnings)
+					c.Warnings(answer.Warnings)
 				}
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func fileOrStdin(c *call, path string) (string, error) {
+func fileOrStdin(c *Call, path string) (string, error) {
 	var content []byte
 	var err error
 	if path == "-" {
@@ -92,39 +92,39 @@ func fileOrStdin(c *call, path string) (string, error) {
 	return text, nil
 }
 
-func policyReadCommand() *command {
-	return &command{
-		name: "read", synopsis: "Print a policy's rules",
-		usage: "[options] NAME", min: 1, max: 1, output: formatted,
-		help: "Prints the rules of a policy.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			name := policyName(c.args[0])
+func policyReadCommand() *Command {
+	return &Command{
+		Name: "read", Synopsis: "Print a policy's rules",
+		Usage: "[options] NAME", Min: 1, Max: 1, Output: Formatted,
+		Help: "Prints the rules of a policy.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			name := policyName(c.Args[0])
 			rules, err := client.Sys().GetPolicyWithContext(ctx, name)
 			if err != nil {
-				return apiError(fmt.Sprintf("Error reading policy named %s", name), err)
+				return APIError(fmt.Sprintf("Error reading policy named %s", name), err)
 			}
 			if rules == "" {
-				return answerf("No policy named: %s", name)
+				return Responsef("No policy named: %s", name)
 			}
-			return c.print(map[string]string{"policy": rules}, func() string { return strings.TrimSpace(rules) })
+			return c.Print(map[string]string{"policy": rules}, func() string { return strings.TrimSpace(rules) })
 		}),
 	}
 }
 
-func policyListCommand() *command {
-	return &command{
-		name: "list", synopsis: "List the policies",
-		usage: "[options]", output: formatted,
-		help: "Lists the names of the policies on the server.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+func policyListCommand() *Command {
+	return &Command{
+		Name: "list", Synopsis: "List the policies",
+		Usage: "[options]", Output: Formatted,
+		Help: "Lists the names of the policies on the server.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
 			names, err := client.Sys().ListPoliciesWithContext(ctx)
 			if err != nil {
-				return apiError("Error listing policies", err)
+				return APIError("Error listing policies", err)
 			}
-			return c.print(names, func() string {
+			return c.Print(names, func() string {
 				var lines []string
 				for _, name := range names {
-					lines = append(lines, c.outName(name))
+					lines = append(lines, c.OutName(name))
 				}
 				return strings.Join(lines, "\n")
 			})
@@ -132,52 +132,52 @@ func policyListCommand() *command {
 	}
 }
 
-func policyDeleteCommand() *command {
-	return &command{
-		name: "delete", synopsis: "Delete a policy",
-		usage: "[options] NAME", min: 1, max: 1, output: plain,
-		help: "Deletes a policy, if it exists. Tokens immediately lose the permissions that the policy granted.",
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			name := policyName(c.args[0])
+func policyDeleteCommand() *Command {
+	return &Command{
+		Name: "delete", Synopsis: "Delete a policy",
+		Usage: "[options] NAME", Min: 1, Max: 1, Output: Plain,
+		Help: "Deletes a policy, if it exists. Tokens immediately lose the permissions that the policy granted.",
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			name := policyName(c.Args[0])
 			if err := client.Sys().DeletePolicyWithContext(ctx, name); err != nil {
-				return apiError(fmt.Sprintf("Error deleting %s", name), err)
+				return APIError(fmt.Sprintf("Error deleting %s", name), err)
 			}
-			c.printf("Success! Deleted policy: %s", c.outName(name))
+			c.Printf("Success! Deleted policy: %s", c.OutName(name))
 			return nil
 		}),
 	}
 }
 
-func policyFmtCommand() *command {
-	return &command{
-		name: "fmt", synopsis: "Format a policy file",
-		usage: "PATH", min: 1, max: 1, output: local,
-		help: "Rewrites a policy file in the standard format. Nothing is sent to a server.",
-		setup: func(*flag.FlagSet) action {
-			return func(_ context.Context, c *call) error {
-				path := c.args[0]
+func policyFmtCommand() *Command {
+	return &Command{
+		Name: "fmt", Synopsis: "Format a policy file",
+		Usage: "PATH", Min: 1, Max: 1, Output: Local,
+		Help: "Rewrites a policy file in the standard format. Nothing is sent to a server.",
+		Setup: func(*flag.FlagSet) Action {
+			return func(_ context.Context, c *Call) error {
+				path := c.Args[0]
 				content, err := os.ReadFile(path)
 				if err != nil {
-					return usagef("Error reading policy file: %w", err)
+					return Usagef("Error reading policy file: %w", err)
 				}
 				text, err := usertext.Decode(content)
 				if err != nil {
-					return usagef("Error reading policy file: %s: %w", path, err)
+					return Usagef("Error reading policy file: %s: %w", path, err)
 				}
 				if strings.TrimSpace(text) == "" {
-					return usagef("Error reading policy file: %s: it is empty", path)
+					return Usagef("Error reading policy file: %s: it is empty", path)
 				}
 				if strings.HasPrefix(strings.TrimSpace(text), "{") {
-					return usagef("%s is JSON, and this command formats only HCL. \"vault policy write\" accepts the file unchanged", path)
+					return Usagef("%s is JSON, and this command formats only HCL. \"vault policy write\" accepts the file unchanged", path)
 				}
 				formatted, err := printer.Format([]byte(usertext.Lines(text)))
 				if err != nil {
-					return usagef("Error formatting policy file %s: %w", path, err)
+					return Usagef("Error formatting policy file %s: %w", path, err)
 				}
 				if err := os.WriteFile(path, formatted, 0o644); err != nil {
-					return usagef("Error writing policy file: %w", err)
+					return Usagef("Error writing policy file: %w", err)
 				}
-				c.printf("Success! Formatted policy: %s", path)
+				c.Printf("Success! Formatted policy: %s", path)
 				return nil
 			}
 		},

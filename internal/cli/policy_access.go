@@ -24,7 +24,7 @@ type accessQuery struct {
 }
 
 func (q *accessQuery) registerFlags(f *flag.FlagSet) {
-	mountFlag(f, &q.mount)
+	MountFlag(f, &q.mount)
 	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+
 		". The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
@@ -33,7 +33,7 @@ func (q *accessQuery) registerFlags(f *flag.FlagSet) {
 
 // parameters lets the server find the mount, because the caller may have no access to it.
 func (q *accessQuery) parameters(arg string) map[string]string {
-	params := map[string]string{"path": cleanPath(cleanPath(q.mount) + "/" + cleanPath(arg))}
+	params := map[string]string{"path": CleanPath(CleanPath(q.mount) + "/" + CleanPath(arg))}
 	if strings.HasSuffix(arg, "/") {
 		params["path"] += "/"
 	}
@@ -52,8 +52,8 @@ func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, 
 
 // printAccessReport requests a report below sys/access/ and prints it. It returns nil if the response is wrapped.
 func printAccessReport[T any](
-	ctx context.Context, c *call, client *api.Client, method, route string, params map[string]string,
-	text func(T, nameFormat) string,
+	ctx context.Context, c *Call, client *api.Client, method, route string, params map[string]string,
+	text func(T, NameFormat) string,
 ) (*T, error) {
 	path := "sys/access/" + route
 	query := map[string][]string{}
@@ -73,77 +73,77 @@ func printAccessReport[T any](
 
 	isEmpty := err == nil && secret == nil // the client library reports most 404s this way
 	switch {
-	case isEmpty || isStatus(err, http.StatusNotFound):
-		return nil, answerf("The server has no endpoint %s. Check the namespace. "+
+	case isEmpty || IsStatus(err, http.StatusNotFound):
+		return nil, Responsef("The server has no endpoint %s. Check the namespace. "+
 			"Vault and earlier releases of Strongroom do not have this report", path)
-	case isStatus(err, http.StatusForbidden) && route == "explain-self":
-		return nil, apiError("The server either rejected your token or does not support this report. "+
+	case IsStatus(err, http.StatusForbidden) && route == "explain-self":
+		return nil, APIError("The server either rejected your token or does not support this report. "+
 			`Check your token with "vault token lookup", and check the -namespace flag`, err)
-	case isStatus(err, http.StatusForbidden):
+	case IsStatus(err, http.StatusForbidden):
 		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
-		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
+		return nil, APIError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
 	case err != nil:
-		return nil, apiError("Error requesting "+path, err)
+		return nil, APIError("Error requesting "+path, err)
 	}
 	if secret.WrapInfo != nil {
-		return nil, c.printSecret(secret)
+		return nil, c.PrintSecret(secret)
 	}
 
 	var report T
 	raw, _ := json.Marshal(secret.Data) // cannot fail: it was decoded from JSON
 	if err := json.Unmarshal(raw, &report); err != nil {
-		return nil, answerf("Error decoding the response of %s: %w", path, err)
+		return nil, Responsef("Error decoding the response of %s: %w", path, err)
 	}
 
-	err = c.print(secret, func() string {
+	err = c.Print(secret, func() string {
 		if c.OutIsTerminal {
-			return escapeInvisible(text(report, c.outName))
+			return EscapeInvisible(text(report, c.OutName))
 		}
-		return text(report, plainName)
+		return text(report, PlainName)
 	})
-	c.warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
+	c.Warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err
 }
 
-func policyWhoCommand() *command {
-	return &command{
-		name: "who", synopsis: "List who has access to a path", activity: "Checking access",
-		usage: "[options] PATH", min: 1, max: 1, output: formatted,
-		help: `
+func policyWhoCommand() *Command {
+	return &Command{
+		Name: "who", Synopsis: "List who has access to a path", Activity: "Checking access",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Lists the policies, roles, groups, entities and service tokens that have access to a path. Each entry shows the
 rule that grants the access. PATH is an API path, or the path of a secret as you pass it to "{program} kv".
 
     $ {cmd} secret/app
     $ {cmd} -capability=update sys/policies/acl/admin`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var q accessQuery
 			q.registerFlags(f)
 			limit := limitFlag(f, "Maximum number of results.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				params := q.parameters(c.args[0])
-				if c.given("limit") {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				params := q.parameters(c.Args[0])
+				if c.Given("limit") {
 					params["limit"] = strconv.Itoa(*limit)
 				}
 				_, err := printAccessReport(ctx, c, client, http.MethodGet, "who", params, whoText)
 				return err
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func policyExplainCommand() *command {
-	return &command{
-		name: "explain", synopsis: "Explain why a request is allowed or denied",
-		usage: "[options] PATH", min: 1, max: 1, output: formatted,
-		help: `
+func policyExplainCommand() *Command {
+	return &Command{
+		Name: "explain", Synopsis: "Explain why a request is allowed or denied",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Formatted,
+		Help: `
 Shows the policy rule that allows or denies a request. If no rule matches, the command shows the closest rule.
 The output also points out common mistakes. The command checks your own token, unless you name a role or another
 token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
     $ {cmd} -role=my-role -capability=list secret/team`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var q accessQuery
 			q.registerFlags(f)
 			subjects := map[string]*string{
@@ -153,11 +153,11 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 					"Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
 			}
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				params := q.parameters(c.args[0])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				params := q.parameters(c.Args[0])
 				method, route := http.MethodGet, "explain-self"
 				for name, value := range subjects {
-					if c.given(name) {
+					if c.Given(name) {
 						method, route = http.MethodPost, "explain"
 						params[name] = *value
 					}
@@ -168,40 +168,40 @@ token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 					return err
 				}
 				if report != nil && !report.Allowed {
-					return silent(exitDenied)
+					return Silent(exitDenied)
 				}
 				return nil
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func policyReviewCommand() *command {
-	return &command{
-		name: "review", synopsis: "List policies, roles and tokens that need attention", activity: "Reviewing access",
-		usage: "[options]", output: formatted,
-		help: `
+func policyReviewCommand() *Command {
+	return &Command{
+		Name: "review", Synopsis: "List policies, roles and tokens that need attention", Activity: "Reviewing access",
+		Usage: "[options]", Output: Formatted,
+		Help: `
 Checks one namespace for usable root tokens, roles bound to "*", missing policies, rules that match no mount, and
 unused policies. The command changes nothing.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			limit := limitFlag(f, "Maximum number of findings of each type.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				params := map[string]string{"limit": strconv.Itoa(*limit)}
 				_, err := printAccessReport(ctx, c, client, http.MethodGet, "review", params, reviewText)
 				return err
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // previewPolicy uses a separate route, so that a server without dry runs cannot mistake it for a write.
-func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules string, limit int) error {
-	if name != cleanPath(name) { // the client would resolve ".." and reach another route
-		return usagef("Invalid policy name %q: remove any path segment that is empty, \".\" or \"..\"", name)
+func previewPolicy(ctx context.Context, c *Call, client *api.Client, name, rules string, limit int) error {
+	if name != CleanPath(name) { // the client would resolve ".." and reach another route
+		return Usagef("Invalid policy name %q: remove any path segment that is empty, \".\" or \"..\"", name)
 	}
 
 	params := map[string]string{"policy": rules}
-	if c.given("limit") {
+	if c.Given("limit") {
 		params["limit"] = strconv.Itoa(limit)
 		params["secrets"] = strconv.Itoa(limit)
 	}

@@ -18,12 +18,12 @@ func TestReportHelpListsEveryCapability(t *testing.T) {
 }
 
 func TestAccessReports(t *testing.T) {
-	runGolden(t, []goldenCase{
+	RunGolden(t, []GoldenCase{
 		{
-			name: "names are escaped", args: []string{"policy", "who", "-mount=secret", "team/"},
-			answers: map[string]answer{"GET sys/access/who": ok(`{"data":{"path":"secret/metadata/team/","capability":"list","total":1,"grants":[
+			Name: "names are escaped", Args: []string{"policy", "who", "-mount=secret", "team/"},
+			Responses: map[string]Response{"GET sys/access/who": OK(`{"data":{"path":"secret/metadata/team/","capability":"list","total":1,"grants":[
 				{"kind":"token","name":"a\u001b[2J\nb","tokens":2,"accessor":"x","restrictions":["wrapping"],"rules":[{"path":"secret/*","capabilities":["list"],"policy":"p","line":3}]}]}}`)},
-			stdout: `Who can list secret/metadata/team/:
+			Stdout: `Who can list secret/metadata/team/:
 
 token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
   rule    "secret/*" [list] in p, line 3
@@ -31,20 +31,20 @@ token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
 `,
 		},
 		{
-			name: "a denial has its own exit code", args: []string{"policy", "explain", "a"}, code: exitDenied,
-			answers: map[string]answer{"GET sys/access/explain-self": ok(`{"data":{"path":"a","capability":"read","summary":"No rule matches a."}}`)},
-			stdout:  "Denied: read a\n\nNo rule matches a.\n",
+			Name: "a denial has its own exit code", Args: []string{"policy", "explain", "a"}, Code: exitDenied,
+			Responses: map[string]Response{"GET sys/access/explain-self": OK(`{"data":{"path":"a","capability":"read","summary":"No rule matches a."}}`)},
+			Stdout:    "Denied: read a\n\nNo rule matches a.\n",
 		},
 		{
-			name: "a dry run writes nothing to an older server", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules", code: exitAPI,
-			answers: map[string]answer{"PUT sys/access/dry-run/p": {404, `{"errors":["unsupported path"]}`}},
-			stderr:  "The server has no endpoint sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
-			sent:    []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
+			Name: "a dry run writes nothing to an older server", Args: []string{"policy", "write", "-dry-run", "p", "-"}, Stdin: "rules", Code: ExitAPI,
+			Responses: map[string]Response{"PUT sys/access/dry-run/p": {404, `{"errors":["unsupported path"]}`}},
+			Stderr:    "The server has no endpoint sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
+			Sent:      []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{
-			name: "a dry run states its limits, and warns on stderr", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules",
-			answers: map[string]answer{"PUT sys/access/dry-run/p": ok(`{"warnings":["No plugins."],"data":{"policy":"p","rules":[{"path":"a","after":["read"]}],"omissions":["No plugins."]}}`)},
-			stdout: `Dry run: the policy p would be created. Nothing was written.
+			Name: "a dry run states its limits, and warns on stderr", Args: []string{"policy", "write", "-dry-run", "p", "-"}, Stdin: "rules",
+			Responses: map[string]Response{"PUT sys/access/dry-run/p": OK(`{"warnings":["No plugins."],"data":{"policy":"p","rules":[{"path":"a","after":["read"]}],"omissions":["No plugins."]}}`)},
+			Stdout: `Dry run: the policy p would be created. Nothing was written.
 
 + "a" [read]
 
@@ -53,11 +53,11 @@ Nobody gains or loses access to an existing KV secret, within the limits below.
 Limits of this report:
   - No plugins.
 `,
-			stderr: "WARNING! The server says:\n\n  * No plugins.\n\n",
+			Stderr: "WARNING! The server says:\n\n  * No plugins.\n\n",
 		},
 		{
-			name: "a dry run stays on its route", args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, stdin: "rules", code: exitUsage,
-			stderr: `Invalid policy name "../../policy/p": remove any path segment that is empty, "." or ".."` + "\n", sent: []string{},
+			Name: "a dry run stays on its route", Args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, Stdin: "rules", Code: ExitUsage,
+			Stderr: `Invalid policy name "../../policy/p": remove any path segment that is empty, "." or ".."` + "\n", Sent: []string{},
 		},
 	})
 }

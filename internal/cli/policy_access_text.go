@@ -9,10 +9,10 @@ import (
 )
 
 // reportLines is a report on access.
-type reportLines struct{ textLines }
+type reportLines struct{ Lines }
 
 // addHolder appends a blank line, the holder's name, and its subjects.
-func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {
+func (l *reportLines) addHolder(h accessreport.Holder, format NameFormat) {
 	title := h.Kind
 	if h.Kind != accessreport.Token || h.Name != "token" { // "token" is the default display name
 		title += " " + format(h.Name)
@@ -29,8 +29,8 @@ func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {
 		title += " in namespace " + h.Namespace
 	}
 
-	l.add("")
-	l.add("%s", title)
+	l.Add("")
+	l.Add("%s", title)
 	l.addField("for", strings.Join(h.Subjects, ", "))
 	l.addField("via", strings.Join(h.Via, ", "))
 	l.addField("entity", format(h.Entity))
@@ -38,7 +38,7 @@ func (l *reportLines) addHolder(h accessreport.Holder, format nameFormat) {
 
 func (l *reportLines) addField(name, value string) {
 	if value != "" {
-		l.add("  %-6s  %s", name, value)
+		l.Add("  %-6s  %s", name, value)
 	}
 }
 
@@ -51,10 +51,10 @@ func (l *reportLines) addRules(rules []accessreport.Rule) {
 // withOmissions returns the text, followed by the limits of the report.
 func (l reportLines) withOmissions(omissions []string) string {
 	if len(omissions) > 0 {
-		l.textLines = append(l.textLines, "", "Limits of this report:")
+		l.Lines = append(l.Lines, "", "Limits of this report:")
 	}
 	for _, text := range omissions {
-		l.add("  - %s", text)
+		l.Add("  - %s", text)
 	}
 	return l.String()
 }
@@ -67,15 +67,15 @@ func withinLimits(omissions []string) string {
 	return "."
 }
 
-func whoText(report accessreport.Who, format nameFormat) string {
+func whoText(report accessreport.Who, format NameFormat) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.add("%s needs no policy. Even so, policy rules grant %s to the following:", format(report.Path), report.Capability)
+		l.Add("%s needs no policy. Even so, policy rules grant %s to the following:", format(report.Path), report.Capability)
 	case report.Total == 0:
-		l.add("Nobody can %s %s%s", report.Capability, format(report.Path), withinLimits(report.Omissions))
+		l.Add("Nobody can %s %s%s", report.Capability, format(report.Path), withinLimits(report.Omissions))
 	default:
-		l.add("Who can %s %s:", report.Capability, format(report.Path))
+		l.Add("Who can %s %s:", report.Capability, format(report.Path))
 	}
 
 	for _, g := range report.Grants {
@@ -86,64 +86,64 @@ func whoText(report accessreport.Who, format nameFormat) string {
 	return l.withOmissions(report.Omissions)
 }
 
-func explanationText(report accessreport.Explanation, format nameFormat) string {
+func explanationText(report accessreport.Explanation, format NameFormat) string {
 	verdict := "Denied"
 	if report.Allowed {
 		verdict = "Allowed"
 	}
 	var l reportLines
-	l.add("%s: %s %s", verdict, report.Capability, format(report.Path))
+	l.Add("%s: %s %s", verdict, report.Capability, format(report.Path))
 
 	summary := accessreport.Hint{Message: report.Summary, Rules: report.Rules}
 	for _, h := range append([]accessreport.Hint{summary}, report.Hints...) {
-		l.add("")
-		l.add("%s", h.Message)
+		l.Add("")
+		l.Add("%s", h.Message)
 		l.addRules(h.Rules)
 	}
 
 	if report.Suggestion != "" {
-		l.textLines = append(l.textLines, "", "This rule would allow the request:", "", report.Suggestion)
+		l.Lines = append(l.Lines, "", "This rule would allow the request:", "", report.Suggestion)
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func reviewText(report accessreport.Review, format nameFormat) string {
+func reviewText(report accessreport.Review, format NameFormat) string {
 	var l reportLines
 	if len(report.Findings) == 0 {
-		l.add("Nothing needs attention%s", withinLimits(report.Omissions))
+		l.Add("Nothing needs attention%s", withinLimits(report.Omissions))
 	}
 	for _, f := range report.Findings {
 		l.addHolder(f.Holder, format)
-		l.add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
+		l.Add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func dryRunText(report accessreport.DryRun, format nameFormat) string {
+func dryRunText(report accessreport.DryRun, format NameFormat) string {
 	outcome := "created"
 	if report.Exists {
 		outcome = "replaced"
 	}
 	var l reportLines
-	l.add("Dry run: the policy %s would be %s. Nothing was written.", format(report.Policy), outcome)
-	l.add("")
+	l.Add("Dry run: the policy %s would be %s. Nothing was written.", format(report.Policy), outcome)
+	l.Add("")
 
 	for _, r := range report.Rules {
 		switch before, after := strings.Join(r.Before, ", "), strings.Join(r.After, ", "); {
 		case before == "":
-			l.add("+ %q [%s]", r.Path, after)
+			l.Add("+ %q [%s]", r.Path, after)
 		case after == "":
-			l.add("- %q [%s]", r.Path, before)
+			l.Add("- %q [%s]", r.Path, before)
 		case before == after:
-			l.add("~ %q [%s], with different constraints", r.Path, after)
+			l.Add("~ %q [%s], with different constraints", r.Path, after)
 		default:
-			l.add("~ %q [%s] -> [%s]", r.Path, before, after)
+			l.Add("~ %q [%s] -> [%s]", r.Path, before, after)
 		}
 	}
 	if len(report.Rules) == 0 {
-		l.add("No rules would change.")
+		l.Add("No rules would change.")
 	} else if report.Total == 0 && !report.Incomplete {
-		l.textLines = append(l.textLines, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
+		l.Lines = append(l.Lines, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
 	}
 
 	for _, effect := range report.Effects {

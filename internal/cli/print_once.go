@@ -7,9 +7,9 @@ import (
 	"os"
 )
 
-// shield returns the context for a request whose response has the only copy of new keys.
+// Shield returns the context for a request whose response has the only copy of new keys.
 // Only the client's timeout stops that request, unless the command is already interrupted.
-func (sys IO) shield(ctx context.Context) (_ context.Context, release func()) {
+func (sys IO) Shield(ctx context.Context) (_ context.Context, release func()) {
 	if ctx.Err() != nil {
 		return ctx, func() {}
 	}
@@ -19,17 +19,17 @@ func (sys IO) shield(ctx context.Context) (_ context.Context, release func()) {
 	}
 
 	stopNotice := context.AfterFunc(ctx, func() {
-		sys.complain(ansiYellow, "Waiting for the server, because stopping now could lose the keys.")
+		sys.Warn("Waiting for the server, because stopping now could lose the keys.")
 	})
 	return context.WithoutCancel(ctx), func() { stopNotice() }
 }
 
-// printOnce is print for keys that the server will not repeat. If stdout fails, it saves them in a file, or else prints them on stderr.
-func (c *call) printOnce(value any, asTable func() string) error {
+// PrintOnce is print for keys that the server will not repeat. If stdout fails, it saves them in a file, or else prints them on stderr.
+func (c *Call) PrintOnce(value any, asTable func() string) error {
 	var output bytes.Buffer
-	buffered := c.screen
+	buffered := c.Screen
 	buffered.Stdout = &output
-	if err := buffered.print(value, func() string { return c.advice.rewrite(asTable()) }); err != nil {
+	if err := buffered.Print(value, func() string { return c.Advice.Rewrite(asTable()) }); err != nil {
 		return err
 	}
 
@@ -41,14 +41,14 @@ func (c *call) printOnce(value any, asTable func() string) error {
 	path, err := c.saveOutput(output.Bytes())
 	if err != nil {
 		_, _ = c.Stderr.Write(output.Bytes())
-		return usagef("The operation succeeded, but its output could not be written (%v) or saved (%v). Copy it from above", writeErr, err)
+		return Usagef("The operation succeeded, but its output could not be written (%v) or saved (%v). Copy it from above", writeErr, err)
 	}
-	return usagef("The operation succeeded, but its output could not be written (%v). Copy it from %s, and delete that file",
+	return Usagef("The operation succeeded, but its output could not be written (%v). Copy it from %s, and delete that file",
 		writeErr, path)
 }
 
-func (c *call) saveOutput(output []byte) (path string, err error) {
-	home, err := c.homeDir()
+func (c *Call) saveOutput(output []byte) (path string, err error) {
+	home, err := c.HomeDir()
 	if err != nil {
 		return "", err
 	}

@@ -26,8 +26,8 @@ type transferProgress struct {
 	ended bool
 }
 
-func newProgress(sys IO, label string, total int64, quiet bool) *transferProgress {
-	sys.statusLine.update(func() { sys.statusLine.late = false }) // a transfer makes any command slow
+func NewProgress(sys IO, label string, total int64, quiet bool) *transferProgress {
+	sys.StatusLine.update(func() { sys.StatusLine.late = false }) // a transfer makes any command slow
 	return &transferProgress{sys: sys, label: label, total: total, quiet: quiet, last: time.Now()}
 }
 
@@ -38,8 +38,8 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	p.done += int64(len(b))
 	switch {
 	case p.ended: // only count
-	case p.sys.statusLine != nil:
-		p.sys.statusLine.set(p.text())
+	case p.sys.StatusLine != nil:
+		p.sys.StatusLine.Set(p.text())
 	case p.isLineDue():
 		p.print("")
 	}
@@ -69,8 +69,8 @@ func (p *transferProgress) restart() {
 	p.ended = false
 }
 
-// finish prints the last line of a complete transfer, with a suffix.
-func (p *transferProgress) finish(suffix string) {
+// Finish prints the last line of a complete transfer, with a suffix.
+func (p *transferProgress) Finish(suffix string) {
 	p.mu.Lock()
 	wantsLastLine := !p.quiet || p.shown > 0
 	if wantsLastLine && !p.ended {
@@ -78,21 +78,21 @@ func (p *transferProgress) finish(suffix string) {
 	}
 	p.mu.Unlock()
 
-	p.stop()
+	p.Stop()
 }
 
-// stop ends the updates.
-func (p *transferProgress) stop() {
+// Stop ends the updates.
+func (p *transferProgress) Stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ended = true
-	p.sys.statusLine.set("")
+	p.sys.StatusLine.Set("")
 }
 
 func (p *transferProgress) text() string {
-	line := p.label + ": " + byteSize(p.done)
+	line := p.label + ": " + ByteSize(p.done)
 	if p.total > 0 {
-		line += fmt.Sprintf(" of %s (%d%%)", byteSize(p.total), p.done*100/p.total)
+		line += fmt.Sprintf(" of %s (%d%%)", ByteSize(p.total), p.done*100/p.total)
 	}
 	return line
 }

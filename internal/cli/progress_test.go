@@ -14,13 +14,13 @@ import (
 func transfer(t *testing.T, total int64) string {
 	var stderr strings.Builder
 	synctest.Test(t, func(*testing.T) {
-		p := newProgress(IO{Stderr: &stderr}, "Sending", total, true)
+		p := NewProgress(IO{Stderr: &stderr}, "Sending", total, true)
 		for range 1000 {
 			time.Sleep(time.Second)
 			_, _ = p.Write(make([]byte, 1024))
 		}
-		p.finish(", done")
-		p.stop()
+		p.Finish(", done")
+		p.Stop()
 	})
 	return stderr.String()
 }
@@ -38,23 +38,23 @@ func TestProgress(t *testing.T) {
 
 func TestStatusLine(t *testing.T) {
 	const first, second = eraseLine + "[1s] Working", eraseLine + "[1s] Sending: 3 B"
-	work := func(c *call) {
+	work := func(c *Call) {
 		time.Sleep(statusDelay + statusInterval/2)
-		c.println("out")
-		_, _ = io.WriteString(c.statusLine.counter("Sending", 0), "abc")
+		c.Println("out")
+		_, _ = io.WriteString(c.StatusLine.Counter("Sending", 0), "abc")
 		time.Sleep(statusInterval)
 	}
-	send := func(c *call) {
-		p := newProgress(c.IO, "Sending", 0, true)
+	send := func(c *Call) {
+		p := NewProgress(c.IO, "Sending", 0, true)
 		time.Sleep(statusDelay - statusInterval/2)
 		_, _ = io.WriteString(p, "abc")
 		time.Sleep(statusInterval)
 	}
-	ask := func(c *call) { _, _ = c.secretInput(t.Context(), "Key") }
+	ask := func(c *Call) { _, _ = c.SecretInput(t.Context(), "Key") }
 	for name, tc := range map[string]struct {
 		outIsTTY, errIsTTY bool
 		args               string
-		body               func(*call)
+		body               func(*Call)
 		want               string
 	}{
 		"terminal":       {true, true, "", work, first + eraseLine + "out\n" + second + eraseLine},
@@ -62,14 +62,14 @@ func TestStatusLine(t *testing.T) {
 		"piped transfer": {false, true, "", send, "Sending: 3 B\n"},
 		"background":     {true, true, "", work, "out\n"},
 		"scan":           {true, true, "", work, "out\n"},
-		"slow scan":      {true, true, "", func(*call) { time.Sleep(lateStatusDelay + statusInterval/2) }, eraseLine + "[10s] Working" + eraseLine},
+		"slow scan":      {true, true, "", func(*Call) { time.Sleep(lateStatusDelay + statusInterval/2) }, eraseLine + "[10s] Working" + eraseLine},
 		"download":       {true, true, "", send, second + eraseLine},
 		"save":           {true, true, "-format=json", send, second + eraseLine},
 		"script":         {false, false, "", work, "out\n"},
 		"JSON":           {true, true, "-format=json", work, "out\n"},
-		"quick":          {true, true, "", func(*call) {}, ""},
+		"quick":          {true, true, "", func(*Call) {}, ""},
 		"prompt":         {true, true, "", ask, "Key (will be hidden): \n"},
-		"stdin":          {true, true, "", func(c *call) { _, _ = io.ReadAll(c.Stdin) }, ""},
+		"stdin":          {true, true, "", func(c *Call) { _, _ = io.ReadAll(c.Stdin) }, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var screen strings.Builder
@@ -81,12 +81,12 @@ func TestStatusLine(t *testing.T) {
 				LookupEnv:    func(string) (string, bool) { return "", false },
 				ReadPassword: func(context.Context) ([]byte, error) { return io.ReadAll(stdin) },
 			}
-			long := command{activity: "Working", output: formatted, setup: func(*flag.FlagSet) action {
-				return func(_ context.Context, c *call) error { tc.body(c); return nil }
+			long := Command{Activity: "Working", Output: Formatted, Setup: func(*flag.FlagSet) Action {
+				return func(_ context.Context, c *Call) error { tc.body(c); return nil }
 			}}
-			long.status = statusEarly
-			if mode, ok := map[string]statusMode{"scan": statusLate, "slow scan": statusLate, "download": statusLate, "save": statusAlways}[name]; ok {
-				long.status = mode
+			long.Status = StatusEarly
+			if mode, ok := map[string]StatusMode{"scan": StatusLate, "slow scan": StatusLate, "download": StatusLate, "save": StatusAlways}[name]; ok {
+				long.Status = mode
 			}
 			if long.run(t.Context(), sys, "vault long", strings.Fields(tc.args)); screen.String() != tc.want {
 				t.Errorf("%s: got %q, want %q", name, screen.String(), tc.want)

@@ -9,34 +9,34 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// maxTyped bounds what is read from stdin as a token, share or password.
-const maxTyped = 1 << 20
+// MaxTyped bounds what is read from stdin as a token, share or password.
+const MaxTyped = 1 << 20
 
-// secretInput gets one secret that was not given as an argument: typed without echo on a terminal, or
+// SecretInput gets one secret that was not given as an argument: typed without echo on a terminal, or
 // read from stdin. what names it ("Token", "Unseal Key").
-func (c *call) secretInput(ctx context.Context, what string) (string, error) {
+func (c *Call) SecretInput(ctx context.Context, what string) (string, error) {
 	if c.ReadPassword == nil {
-		return c.pipedSecret(ctx, what)
+		return c.PipedSecret(ctx, what)
 	}
-	if c.options.nonInteractive {
-		return "", usagef("%s is missing, and -non-interactive disables the prompt: pass the value as an argument, or pipe it in", what)
+	if c.Options.NonInteractive {
+		return "", Usagef("%s is missing, and -non-interactive disables the prompt: pass the value as an argument, or pipe it in", what)
 	}
 	fmt.Fprintf(c.Stderr, "%s (will be hidden): ", what)
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
 	if err != nil {
-		return "", usagef("Error reading the %s: %w", strings.ToLower(what), err)
+		return "", Usagef("Error reading the %s: %w", strings.ToLower(what), err)
 	}
 	return strings.TrimSpace(string(typed)), nil
 }
 
-// readStdin reads at most maxTyped bytes.
-func (c *call) readStdin(ctx context.Context) ([]byte, error) {
+// ReadStdin reads at most maxTyped bytes.
+func (c *Call) ReadStdin(ctx context.Context) ([]byte, error) {
 	var content []byte
 	done := make(chan error, 1)
 	go func() { // a read of stdin cannot be canceled, so after a signal this runs until the process exits
 		var err error
-		content, err = io.ReadAll(io.LimitReader(c.Stdin, maxTyped))
+		content, err = io.ReadAll(io.LimitReader(c.Stdin, MaxTyped))
 		done <- err
 	}()
 
@@ -48,30 +48,30 @@ func (c *call) readStdin(ctx context.Context) ([]byte, error) {
 	}
 }
 
-// pipedSecret reads a secret from stdin up to its end.
-func (c *call) pipedSecret(ctx context.Context, what string) (string, error) {
-	content, err := c.readStdin(ctx)
+// PipedSecret reads a secret from stdin up to its end.
+func (c *Call) PipedSecret(ctx context.Context, what string) (string, error) {
+	content, err := c.ReadStdin(ctx)
 	if err != nil {
-		return "", usagef("Error reading the %s from stdin: %w", strings.ToLower(what), err)
+		return "", Usagef("Error reading the %s from stdin: %w", strings.ToLower(what), err)
 	}
 	text, err := usertext.Decode(content)
 	if err != nil {
-		return "", usagef("Invalid %s on stdin: %w", strings.ToLower(what), err)
+		return "", Usagef("Invalid %s on stdin: %w", strings.ToLower(what), err)
 	}
 	secret := strings.TrimSpace(text)
 	if secret == "" {
-		return "", usagef("%s is missing: stdin is empty and not a terminal. Pass the value as an argument, or pipe it in", what)
+		return "", Usagef("%s is missing: stdin is empty and not a terminal. Pass the value as an argument, or pipe it in", what)
 	}
 	return secret, nil
 }
 
-// secretArg is argument n, or, when it is missing or "-", what is typed or piped.
-func (c *call) secretArg(ctx context.Context, n int, what string) (string, error) {
-	if len(c.args) > n {
-		if c.args[n] == "-" {
-			return c.pipedSecret(ctx, what)
+// SecretArg is argument n, or, when it is missing or "-", what is typed or piped.
+func (c *Call) SecretArg(ctx context.Context, n int, what string) (string, error) {
+	if len(c.Args) > n {
+		if c.Args[n] == "-" {
+			return c.PipedSecret(ctx, what)
 		}
-		return strings.TrimSpace(c.args[n]), nil
+		return strings.TrimSpace(c.Args[n]), nil
 	}
-	return c.secretInput(ctx, what)
+	return c.SecretInput(ctx, what)
 }

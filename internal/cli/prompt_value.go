@@ -25,14 +25,14 @@ const (
 	disableBracketedPaste = "\x1b[?2004l"
 )
 
-// valuePrompt returns the function that asks for the value of KEY=-, or nil if the value is read from stdin.
-func valuePrompt(c *call) func(key string) ([]byte, error) {
-	if c.inTerminal == nil || c.options.nonInteractive {
+// ValuePrompt returns the function that asks for the value of KEY=-, or nil if the value is read from stdin.
+func ValuePrompt(c *Call) func(key string) ([]byte, error) {
+	if c.inTerminal == nil || c.Options.NonInteractive {
 		return nil
 	}
 
 	return func(key string) ([]byte, error) {
-		name := nameFormat(printable).on(c.ErrIsTerminal)(key)
+		name := NameFormat(Printable).On(c.ErrIsTerminal)(key)
 		value, err := promptForValue(c.IO, name)
 		if err != nil {
 			return nil, fmt.Errorf("%s=-: %w", name, err)
@@ -64,7 +64,7 @@ func promptForValue(sys IO, name string) ([]byte, error) {
 	defer fmt.Fprintln(sys.Stderr)
 	defer term.Restore(fd, before)
 
-	if sys.ErrIsTerminal && sys.env("TERM") != "dumb" {
+	if sys.ErrIsTerminal && sys.Env("TERM") != "dumb" {
 		fmt.Fprint(sys.Stderr, enableBracketedPaste)
 		defer fmt.Fprint(sys.Stderr, disableBracketedPaste)
 	}

@@ -40,12 +40,12 @@ type recoverOptions struct {
 	recursive, overwrite, dryRun      bool
 }
 
-func recoverCommand() *command {
-	return &command{
-		name: "recover", synopsis: "Recover a secret, policy or role from a snapshot", activity: "Recovering",
-		usage: "[options] PATH", min: 1, max: 1, output: formatted,
-		help: recoverHelp,
-		setup: func(f *flag.FlagSet) action {
+func RecoverCommand() *Command {
+	return &Command{
+		Name: "recover", Synopsis: "Recover a secret, policy or role from a snapshot", Activity: "Recovering",
+		Usage: "[options] PATH", Min: 1, Max: 1, Output: Formatted,
+		Help: recoverHelp,
+		Setup: func(f *flag.FlagSet) Action {
 			var o recoverOptions
 			f.StringVar(&o.snapshotID, "snapshot-id", "",
 				"`ID` of a loaded snapshot. Without this flag, the command searches the scheduled snapshots.")
@@ -53,7 +53,7 @@ func recoverCommand() *command {
 			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. "+
 				"Use this flag to recover the source's data to a different path. "+
 				"The source and the destination must be on the same mount.")
-			mountFlag(f, &o.mount)
+			MountFlag(f, &o.mount)
 			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. "+
 				"If the version that you name was destroyed after the snapshot was taken, "+
 				"its data is restored under the same version number.")
@@ -61,45 +61,45 @@ func recoverCommand() *command {
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
 			f.BoolVar(&o.dryRun, "dry-run", false, "Print what would be recovered, without writing anything.")
-			return request(o.run).action()
+			return Request(o.run).Action()
 		},
 	}
 }
 
-func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) error {
-	needsSnapshotID := c.given("snapshot-id") || c.options.curl // an empty shell variable must not start a search
+func (o *recoverOptions) run(ctx context.Context, c *Call, client *api.Client) error {
+	needsSnapshotID := c.Given("snapshot-id") || c.Options.Curl // an empty shell variable must not start a search
 	switch {
 	case needsSnapshotID && o.snapshotID == "":
-		return usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
+		return Usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	case o.snapshotID != "" && o.schedule != "":
-		return usagef("Pass either -snapshot-id or -auto-snapshot-config, but not both")
-	case c.given("from") && cleanPath(o.from) == "" && o.mount == "":
-		return usagef("-from is empty: name the path to copy, or leave the flag out")
+		return Usagef("Pass either -snapshot-id or -auto-snapshot-config, but not both")
+	case c.Given("from") && CleanPath(o.from) == "" && o.mount == "":
+		return Usagef("-from is empty: name the path to copy, or leave the flag out")
 	case o.version < 0:
-		return usagef("Invalid version %d: a version is an integer, starting at 1", o.version)
-	case o.recursive && c.given("version", "cas"):
-		return usagef("-version and -cas apply to one secret: leave out -recursive")
+		return Usagef("Invalid version %d: a version is an integer, starting at 1", o.version)
+	case o.recursive && c.Given("version", "cas"):
+		return Usagef("-version and -cas apply to one secret: leave out -recursive")
 	}
 
-	target, err := o.resolve(ctx, c, client, c.args[0])
+	target, err := o.resolve(ctx, c, client, c.Args[0])
 	if err != nil {
 		return err
 	}
 	source := target
-	if c.given("from") {
+	if c.Given("from") {
 		source, err = o.resolve(ctx, c, client, o.from)
 		if err != nil {
 			return err
 		}
 	}
 
-	isFolder := target.key == "" || strings.HasSuffix(c.args[0], "/")
+	isFolder := target.Key == "" || strings.HasSuffix(c.Args[0], "/")
 	switch {
-	case c.options.policy:
-		c.println(o.policy(cleanPath(client.Namespace()), source, target))
+	case c.Options.Policy:
+		c.Println(o.policy(CleanPath(client.Namespace()), source, target))
 		return nil
 	case isFolder && !o.recursive:
-		return usagef("%s is a folder: add -recursive", c.args[0])
+		return Usagef("%s is a folder: add -recursive", c.Args[0])
 	case o.snapshotID == "":
 		return o.searchAndRecover(ctx, c, client, source, target)
 	}
@@ -116,8 +116,8 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 
 // checkServer fails unless the server supports recovery. An older server ignores recover_snapshot_id, and would store the request body as
 // the secret. The probe sends the snapshot ID to a path that needs no policy, where only a newer server rejects it.
-func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.Client) error {
-	if c.options.curl {
+func (o *recoverOptions) checkServer(ctx context.Context, c *Call, client *api.Client) error {
+	if c.Options.Curl {
 		return nil
 	}
 
@@ -125,34 +125,34 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", query)
 	switch {
 	case err == nil:
-		return answerf("This server cannot recover from a snapshot. Upgrade every node of the cluster first")
-	case isStatus(err, http.StatusBadRequest):
+		return Responsef("This server cannot recover from a snapshot. Upgrade every node of the cluster first")
+	case IsStatus(err, http.StatusBadRequest):
 		return nil
 	}
-	return apiError("Error reaching the server", err)
+	return APIError("Error reaching the server", err)
 }
 
-func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
-	path := target.path("data")
+func (o *recoverOptions) recoverPath(ctx context.Context, c *Call, client *api.Client, source, target KVTarget) error {
+	path := target.Path("data")
 	secret, err := o.sendRecovery(ctx, client, source, target)
 	if err != nil {
-		return apiError("Error recovering "+c.errName(path), o.adviseRecursive(ctx, c, client, source, err))
+		return APIError("Error recovering "+c.ErrName(path), o.adviseRecursive(ctx, c, client, source, err))
 	}
-	if !c.isTable() || secret.WrapInfo != nil {
-		return c.printSecret(secret)
+	if !c.IsTable() || secret.WrapInfo != nil {
+		return c.PrintSecret(secret)
 	}
 
 	switch {
 	case secret.Data["outcome"] == "unchanged":
-		c.success("Nothing to do: %s already has the snapshot's value", c.outName(path))
+		c.Success("Nothing to do: %s already has the snapshot's value", c.OutName(path))
 	case o.dryRun:
-		c.printf("Dry run: %s would be %s", c.outName(path), secret.Data["outcome"])
+		c.Printf("Dry run: %s would be %s", c.OutName(path), secret.Data["outcome"])
 	case secret.Data["version"] != nil:
-		c.success("Data recovered to: %s (version %v)", c.outName(path), secret.Data["version"])
+		c.Success("Data recovered to: %s (version %v)", c.OutName(path), secret.Data["version"])
 	default:
-		c.success("Data recovered to: %s", c.outName(path))
+		c.Success("Data recovered to: %s", c.OutName(path))
 	}
-	c.warnings(recoverWarnings(secret))
+	c.Warnings(recoverWarnings(secret))
 	return nil
 }
 
@@ -165,29 +165,29 @@ func recoverWarnings(secret *api.Secret) []string {
 }
 
 // resolve splits arg at its mount. Without -mount, a KV version 2 path may include data/ or metadata/.
-func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Client, arg string) (kvTarget, error) {
-	target, err := resolveKV(ctx, c, client, o.mount, arg)
+func (o *recoverOptions) resolve(ctx context.Context, c *Call, client *api.Client, arg string) (KVTarget, error) {
+	target, err := ResolveKV(ctx, c, client, o.mount, arg)
 	if o.mount != "" {
 		return target, err
 	}
-	if isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
-		return kvTarget{key: cleanPath(arg)}, nil
+	if IsStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
+		return KVTarget{Key: CleanPath(arg)}, nil
 	}
 
-	section, key, _ := strings.Cut(target.key, "/")
+	section, key, _ := strings.Cut(target.Key, "/")
 	isAPIPath := section == "data" || section == "metadata"
-	if target.v2 && isAPIPath {
-		target.key = key
+	if target.V2 && isAPIPath {
+		target.Key = key
 	}
 	return target, err
 }
 
 // sendRecovery recovers one path. The client library's Recover cannot send a body.
-func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target kvTarget) (*api.Secret, error) {
-	req := client.NewRequest(http.MethodPut, "/v1/"+target.path("data"))
+func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target KVTarget) (*api.Secret, error) {
+	req := client.NewRequest(http.MethodPut, "/v1/"+target.Path("data"))
 	req.Params.Set("recover_snapshot_id", o.snapshotID)
 	if source != target {
-		req.Headers.Set(api.RecoverSourcePathHeaderName, source.path("data"))
+		req.Headers.Set(api.RecoverSourcePathHeaderName, source.Path("data"))
 	}
 
 	body := map[string]any{}
@@ -218,36 +218,36 @@ func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, s
 }
 
 // policy returns the rules that the command needs, for -output-policy. The client library does not know the recover capability.
-func (o *recoverOptions) policy(namespace string, source, target kvTarget) string {
+func (o *recoverOptions) policy(namespace string, source, target KVTarget) string {
 	wildcard := ""
 	if o.recursive {
 		wildcard = "/*"
 	}
 
-	rules := []policyRule{{target.path("data") + wildcard, []string{"recover"}}}
+	rules := []PolicyRule{{target.Path("data") + wildcard, []string{"recover"}}}
 	if source != target {
-		rules = []policyRule{
-			{target.path("data") + wildcard, []string{"create", "update", "recover"}},
-			{source.path("data") + wildcard, []string{"read", "recover"}},
+		rules = []PolicyRule{
+			{target.Path("data") + wildcard, []string{"create", "update", "recover"}},
+			{source.Path("data") + wildcard, []string{"read", "recover"}},
 		}
 	}
-	if o.recursive && source.v2 {
-		rules = append(rules, policyRule{source.path("metadata") + wildcard, []string{"list", "recover"}})
+	if o.recursive && source.V2 {
+		rules = append(rules, PolicyRule{source.Path("metadata") + wildcard, []string{"list", "recover"}})
 	} else if o.recursive {
 		sourceRule := &rules[len(rules)-1]
-		sourceRule.capabilities = append(sourceRule.capabilities, "list")
+		sourceRule.Capabilities = append(sourceRule.Capabilities, "list")
 	}
 
 	var texts []string
 	if o.snapshotID == "" {
 		if !o.recursive || o.overwrite { // the search compares the snapshots with the live value
 			targetRule := &rules[0]
-			targetRule.capabilities = append([]string{"read"}, targetRule.capabilities...)
+			targetRule.Capabilities = append([]string{"read"}, targetRule.Capabilities...)
 		}
 		if namespace != "" {
 			texts = append(texts, "# Write this policy in the root namespace: the search needs a token of that namespace.")
 			for i := range rules {
-				rules[i].path = namespace + "/" + rules[i].path
+				rules[i].Path = namespace + "/" + rules[i].Path
 			}
 		}
 		rules = append(rules, o.searchRules()...)

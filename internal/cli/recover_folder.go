@@ -24,7 +24,7 @@ type recoveredPath struct {
 	Snapshot string   `json:"snapshot,omitempty"` // its URL, if a search chose it
 }
 
-func (p *recoveredPath) text(format nameFormat) string {
+func (p *recoveredPath) text(format NameFormat) string {
 	return strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s%s", p.Outcome, format(p.Path), p.Error, strings.Join(p.Warnings, " ")))
 }
 
@@ -39,32 +39,32 @@ func (r folderReport) isSettled(path string) bool {
 }
 
 // add records a result, and prints it if it is final.
-func (r folderReport) add(c *call, line recoveredPath) {
+func (r folderReport) add(c *Call, line recoveredPath) {
 	r[line.Path] = line
-	if c.isTable() && r.isSettled(line.Path) && line.Outcome != "unchanged" {
-		c.println(line.text(c.outName))
+	if c.IsTable() && r.isSettled(line.Path) && line.Outcome != "unchanged" {
+		c.Println(line.text(c.OutName))
 	}
 }
 
 // adviseRecursive adds -recursive to the error of a rejected recovery, if source is a folder in the loaded snapshot.
-func (o *recoverOptions) adviseRecursive(ctx context.Context, c *call, client *api.Client, source kvTarget, err error) error {
-	if o.recursive || !isStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed) {
+func (o *recoverOptions) adviseRecursive(ctx context.Context, c *Call, client *api.Client, source KVTarget, err error) error {
+	if o.recursive || !IsStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed) {
 		return err
 	}
 
-	listing := &page{snapshot: snapshotID(o.snapshotID)}
-	keys, listErr := listing.list(ctx, c, client, source.path("metadata"))
+	listing := &Page{Snapshot: SnapshotID(o.snapshotID)}
+	keys, listErr := listing.List(ctx, c, client, source.Path("metadata"))
 	switch {
 	case keys != nil && keys.Data["keys"] != nil:
-		return fmt.Errorf("%w\n\n%s is a folder: add -recursive", err, printable(source.mount+source.key))
-	case isStatus(listErr, http.StatusForbidden) && snapshotLacksPath(err):
+		return fmt.Errorf("%w\n\n%s is a folder: add -recursive", err, Printable(source.Mount+source.Key))
+	case IsStatus(listErr, http.StatusForbidden) && snapshotLacksPath(err):
 		return fmt.Errorf("%w\n\nIf the path is a folder, add -recursive", err)
 	}
 	return err
 }
 
 // recoverFolder recovers a folder from the snapshot o.snapshotID.
-func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
+func (o *recoverOptions) recoverFolder(ctx context.Context, c *Call, client *api.Client, source, target KVTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	s := snapshotSearch{options: *o, call: c, client: client, source: source, target: target, report: folderReport{}}
 	err := s.recoverUnsettled(ctx, "")
@@ -78,19 +78,19 @@ func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string
 		return err
 	}
 	if len(names) == 0 {
-		return answerf("The snapshot has nothing below %s. For a single secret, leave out -recursive", s.source.path("metadata"))
+		return Responsef("The snapshot has nothing below %s. For a single secret, leave out -recursive", s.source.Path("metadata"))
 	}
 
 	for i, name := range names {
-		line := recoveredPath{Path: s.target.child(name).path("data"), Snapshot: snapshotURL}
+		line := recoveredPath{Path: s.target.Child(name).Path("data"), Snapshot: snapshotURL}
 		if s.report.isSettled(line.Path) {
 			continue
 		}
 
-		s.call.statusLine.set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
-		secret, err := s.options.sendRecovery(ctx, s.client, s.source.child(name), s.target.child(name))
+		s.call.StatusLine.Set(fmt.Sprintf("Recovering: %d of %d", i+1, len(names)))
+		secret, err := s.options.sendRecovery(ctx, s.client, s.source.Child(name), s.target.Child(name))
 		if err := line.record(secret, err); err != nil {
-			return apiError("Error recovering "+line.Path+". Run the command again to continue", err)
+			return APIError("Error recovering "+line.Path+". Run the command again to continue", err)
 		}
 		s.report.add(s.call, line)
 	}
@@ -110,17 +110,17 @@ func (s snapshotSearch) finishReport(stopped error) error {
 		line := s.report[path]
 		lines = append(lines, line)
 		counts[line.Outcome]++
-		if s.call.isTable() && !s.report.isSettled(path) { // add prints only settled paths
-			s.call.println(line.text(s.call.outName))
+		if s.call.IsTable() && !s.report.isSettled(path) { // add prints only settled paths
+			s.call.Println(line.text(s.call.OutName))
 		}
 	}
 
-	printErr := s.call.print(lines, func() string { return s.options.summary(counts) })
+	printErr := s.call.Print(lines, func() string { return s.options.summary(counts) })
 	if err := errors.Join(printErr, stopped); err != nil {
 		return err
 	}
 	if counts["failed"] > 0 {
-		return answerf("%d of %d paths could not be recovered", counts["failed"], len(lines))
+		return Responsef("%d of %d paths could not be recovered", counts["failed"], len(lines))
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 		p.Warnings = recoverWarnings(secret)
 		return nil
 	}
-	if !isStatus(err, http.StatusBadRequest, http.StatusForbidden) {
+	if !IsStatus(err, http.StatusBadRequest, http.StatusForbidden) {
 		return err
 	}
 
@@ -170,12 +170,12 @@ func (o *recoverOptions) summary(counts map[string]int) string {
 }
 
 // listBelow recursively lists a subfolder of root in the snapshot. The paths are relative to root.
-func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Client, root kvTarget, subfolder string) ([]string, error) {
-	path := root.child(subfolder).path("metadata")
-	listing := &page{snapshot: snapshotID(o.snapshotID)}
-	secret, err := listing.list(ctx, c, client, path)
+func (o *recoverOptions) listBelow(ctx context.Context, c *Call, client *api.Client, root KVTarget, subfolder string) ([]string, error) {
+	path := root.Child(subfolder).Path("metadata")
+	listing := &Page{Snapshot: SnapshotID(o.snapshotID)}
+	secret, err := listing.List(ctx, c, client, path)
 	if err != nil {
-		return nil, apiError("Error listing "+c.errName(path), err)
+		return nil, APIError("Error listing "+c.ErrName(path), err)
 	}
 	if secret == nil {
 		return nil, nil

@@ -28,14 +28,14 @@ type scheduledSnapshot struct {
 // snapshotSearch finds the newest snapshot from which a recovery would change the live data, and recovers from it.
 type snapshotSearch struct {
 	options        recoverOptions
-	call           *call
+	call           *Call
 	client         *api.Client // in the namespace of the path
 	root           *api.Client // in the root namespace, which has the schedules
-	source, target kvTarget
+	source, target KVTarget
 	report         folderReport // empty without -recursive
 }
 
-func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
+func (o *recoverOptions) searchAndRecover(ctx context.Context, c *Call, client *api.Client, source, target KVTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
 	s := snapshotSearch{
 		options: *o,
@@ -72,8 +72,8 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 	if !o.recursive {
 		advice += ". If it is a folder, add -recursive"
 	}
-	return answerf("Nothing was recovered: searched %s, and found no earlier value to recover at %s. %s",
-		countOf(len(snapshots), "snapshot"), source.path("data"), advice)
+	return Responsef("Nothing was recovered: searched %s, and found no earlier value to recover at %s. %s",
+		CountOf(len(snapshots), "snapshot"), source.Path("data"), advice)
 }
 
 // list returns this cluster's snapshots, newest first. Those that no schedule is known to have written come last.
@@ -83,25 +83,25 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 		var err error
 		names, err = listSchedules(ctx, s.root)
 		if err != nil {
-			return nil, answerf("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. "+
+			return nil, Responsef("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. "+
 				"To skip the search, load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
 		}
 	}
 	if len(names) == 0 {
-		return nil, usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: " +
+		return nil, Usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: " +
 			"run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	}
 
 	status, err := s.root.Sys().SealStatusWithContext(ctx)
 	if err != nil {
-		return nil, apiError("Error reading the cluster's ID", err)
+		return nil, APIError("Error reading the cluster's ID", err)
 	}
 
 	var own, others []scheduledSnapshot
 	for _, name := range names {
 		listed, err := s.listSchedule(ctx, name)
 		if err != nil {
-			return nil, answerf("Error listing the snapshots of the schedule %s: %v\n%s. "+
+			return nil, Responsef("Error listing the snapshots of the schedule %s: %v\n%s. "+
 				"To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
 		}
 
@@ -130,7 +130,7 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 
 // listSchedule warns if the schedule's last snapshot is not listed. After a failover, it can be on another node's disk.
 func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]scheduledSnapshot, error) {
-	status, err := s.root.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+name)
+	status, err := s.root.Logical().ReadWithContext(ctx, SnapshotAutoPath+"status/"+name)
 	if err != nil {
 		return nil, err
 	}
@@ -145,16 +145,16 @@ func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]schedu
 	}
 
 	if last != "" && !slices.ContainsFunc(listed, func(one scheduledSnapshot) bool { return one.URL == last }) {
-		s.call.complain(ansiYellow, fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, "+
+		s.call.Warn(fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, "+
 			"so the search may miss a newer value. "+
 			"If %s is on another node, load it with \"vault operator raft snapshot load FILE\", and pass -snapshot-id",
-			name, printable(last)))
+			name, Printable(last)))
 	}
 	return listed, nil
 }
 
 func listScheduled(ctx context.Context, client *api.Client, schedule string) (snapshots []scheduledSnapshot, err error) {
-	secret, err := client.Logical().ReadWithContext(ctx, snapshotAutoPath+"snapshots/"+schedule)
+	secret, err := client.Logical().ReadWithContext(ctx, SnapshotAutoPath+"snapshots/"+schedule)
 	if err != nil {
 		return nil, err
 	}
@@ -195,8 +195,8 @@ func (s snapshotSearch) planAndApply(
 ) (recoveryPlan, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
-		return recoveryPlan{}, answerf("Error loading %s, so the search stopped: %v\n"+
-			"To use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
+		return recoveryPlan{}, Responsef("Error loading %s, so the search stopped: %v\n"+
+			"To use another snapshot, load it and pass -snapshot-id", Printable(snapshot.URL), err)
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
 	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
@@ -207,13 +207,13 @@ func (s snapshotSearch) planAndApply(
 
 	plan, err := s.plan(ctx)
 	if err != nil {
-		return recoveryPlan{}, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
+		return recoveryPlan{}, APIError("Error checking "+Printable(snapshot.URL)+", so the search stopped", err)
 	}
 	undoesRecovery := plan.alreadyRecovered != ""
 	if undoesRecovery && s.options.version == 0 {
-		return recoveryPlan{}, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
+		return recoveryPlan{}, Responsef("Nothing was written, because %s still has the value from an earlier recovery. "+
 			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id",
-			printable(plan.alreadyRecovered))
+			Printable(plan.alreadyRecovered))
 	}
 
 	if len(plan.paths) == 0 {
@@ -226,11 +226,11 @@ func (s snapshotSearch) planAndApply(
 func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot, _ recoveryPlan) error {
 	s.printChoice(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
-		return answerf("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
+		return Responsef("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
 			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. "+
 			"If it is the right one, run:\n"+
 			"    VAULT_NAMESPACE= vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\n"+
-			"Then repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
+			"Then repeat this command with -snapshot-id", snapshot.schedule, Printable(snapshot.URL))
 	}
 
 	if s.options.recursive {
@@ -243,7 +243,7 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 // It only reports the paths that are not safe to recover unasked. first is the plan that was already carried out.
 func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot, first recoveryPlan) error {
 	s.options.overwrite = false // or every secret that ever changed would lose its last change
-	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, mountType(ctx, s.client, s.target.path("data")))
+	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, MountType(ctx, s.client, s.target.Path("data")))
 
 	recoverOrReport := func(s snapshotSearch, ctx context.Context, snapshot scheduledSnapshot, plan recoveryPlan) error {
 		var reason string
@@ -258,7 +258,7 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 			return s.recoverFrom(ctx, snapshot, plan)
 		}
 
-		reason += ". To recover it, load " + printable(snapshot.URL) + " and pass -snapshot-id"
+		reason += ". To recover it, load " + Printable(snapshot.URL) + " and pass -snapshot-id"
 		for _, path := range plan.paths {
 			s.report.add(s.call, recoveredPath{Path: path, Outcome: "failed", Error: reason, Snapshot: snapshot.URL})
 		}
@@ -267,7 +267,7 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 
 	for _, snapshot := range older {
 		if _, err := s.planAndApply(ctx, snapshot, recoverOrReport); err != nil {
-			return answerf("Older snapshots may have more missing paths. %v", err)
+			return Responsef("Older snapshots may have more missing paths. %v", err)
 		}
 	}
 	return nil
@@ -285,7 +285,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 	dry := s.options
 	dry.dryRun = true
 
-	type pathPair struct{ source, target kvTarget }
+	type pathPair struct{ source, target KVTarget }
 	pairs := []pathPair{{s.source, s.target}}
 	if dry.recursive {
 		names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
@@ -294,12 +294,12 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		}
 		pairs = nil
 		for _, name := range names {
-			pairs = append(pairs, pathPair{s.source.child(name), s.target.child(name)})
+			pairs = append(pairs, pathPair{s.source.Child(name), s.target.Child(name)})
 		}
 	}
 
 	for _, pair := range pairs {
-		path := pair.target.path("data")
+		path := pair.target.Path("data")
 		if s.report.isSettled(path) {
 			continue
 		}
@@ -308,7 +308,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		if snapshotLacksPath(err) {
 			continue
 		}
-		if dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report will show the rejection
+		if dry.recursive && IsStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report will show the rejection
 			plan.paths = append(plan.paths, path)
 			continue
 		}
@@ -319,7 +319,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		outcome := secret.Data["outcome"]
 		if outcome == "updated" && secret.Data["not_compared"] == true { // the newest snapshot may have the mistake too
 			return plan, fmt.Errorf("your token cannot read %s, so the server does not reveal which snapshot has a different value. "+
-				"Grant read on that path, or load a snapshot and pass -snapshot-id", printable(path))
+				"Grant read on that path, or load a snapshot and pass -snapshot-id", Printable(path))
 		}
 		if outcome == "created" || outcome == "updated" {
 			plan.paths = append(plan.paths, path)
@@ -344,13 +344,13 @@ func snapshotLacksPath(err error) bool {
 
 // printChoice prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
 func (s snapshotSearch) printChoice(ctx context.Context, snapshot scheduledSnapshot) {
-	text := fmt.Sprintf("Snapshot: %s\nTaken:    %s", printable(snapshot.URL), formatTime(snapshot.Created))
+	text := fmt.Sprintf("Snapshot: %s\nTaken:    %s", Printable(snapshot.URL), FormatTime(snapshot.Created))
 	if changes := s.fieldChanges(ctx); len(changes) > 0 {
-		text += "\nChanges:  " + printable(strings.Join(changes, ", "))
+		text += "\nChanges:  " + Printable(strings.Join(changes, ", "))
 	}
 
-	if s.call.isTable() {
-		s.call.println(text)
+	if s.call.IsTable() {
+		s.call.Println(text)
 	} else {
 		fmt.Fprintln(s.call.Stderr, text)
 	}
@@ -358,7 +358,7 @@ func (s snapshotSearch) printChoice(ctx context.Context, snapshot scheduledSnaps
 
 // fieldChanges lists the fields of a KV secret that the recovery changes, without values. It returns nil if they are unreadable.
 func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
-	if s.options.recursive || s.options.version > 0 || mountType(ctx, s.client, s.target.path("data")) != "kv" {
+	if s.options.recursive || s.options.version > 0 || MountType(ctx, s.client, s.target.Path("data")) != "kv" {
 		return nil
 	}
 
@@ -368,14 +368,14 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 		return nil
 	}
 
-	for _, name := range sortedKeys(old) {
+	for _, name := range SortedKeys(old) {
 		if value, exists := live[name]; !exists {
 			changes = append(changes, "adds "+name)
-		} else if !sameJSON(value, old[name]) {
+		} else if !SameJSON(value, old[name]) {
 			changes = append(changes, "replaces "+name)
 		}
 	}
-	for _, name := range sortedKeys(live) {
+	for _, name := range SortedKeys(live) {
 		if _, exists := old[name]; !exists {
 			changes = append(changes, "removes "+name)
 		}
@@ -383,8 +383,8 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 	return changes
 }
 
-func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[string][]string) (map[string]any, error) {
-	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.path("data"), query)
+func readFields(ctx context.Context, client *api.Client, t KVTarget, query map[string][]string) (map[string]any, error) {
+	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.Path("data"), query)
 	if err != nil {
 		return nil, err
 	}
@@ -392,7 +392,7 @@ func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[s
 		return nil, nil
 	}
 
-	if !t.v2 {
+	if !t.V2 {
 		return secret.Data, nil
 	}
 	fields, _ := secret.Data["data"].(map[string]any)
@@ -400,16 +400,16 @@ func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[s
 }
 
 // searchRules returns the rules that the search needs in the root namespace, for -output-policy.
-func (o *recoverOptions) searchRules() []policyRule {
+func (o *recoverOptions) searchRules() []PolicyRule {
 	name := cmp.Or(o.schedule, "*")
-	rules := []policyRule{
-		{snapshotAutoPath + "status/" + name, []string{"read"}},
-		{snapshotAutoPath + "snapshots/" + name, []string{"read"}},
-		{snapshotAutoPath + "snapshot-load/" + name, []string{"update"}},
+	rules := []PolicyRule{
+		{SnapshotAutoPath + "status/" + name, []string{"read"}},
+		{SnapshotAutoPath + "snapshots/" + name, []string{"read"}},
+		{SnapshotAutoPath + "snapshot-load/" + name, []string{"update"}},
 		{snapshotLoadPath + "/*", []string{"read", "delete"}},
 	}
 	if o.schedule == "" {
-		rules = append(rules, policyRule{snapshotAutoPath + "config", []string{"list", "sudo"}})
+		rules = append(rules, PolicyRule{SnapshotAutoPath + "config", []string{"list", "sudo"}})
 	}
 	return rules
 }

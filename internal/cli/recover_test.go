@@ -33,7 +33,7 @@ func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := recoverOptions{snapshotID: "id", dryRun: true}
-	c := &call{screen: screen{options: &options{format: "table"}}, args: []string{"kv/a"}, flags: new(flag.FlagSet)}
+	c := &Call{Screen: Screen{Options: &Options{Format: "table"}}, Args: []string{"kv/a"}, Flags: new(flag.FlagSet)}
 	c.Stdout = io.Discard
 	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "Upgrade every node of the cluster") {
 		t.Errorf("got %v", err)
@@ -42,21 +42,21 @@ func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
 
 func TestRecoverSaysWhenValuesWereNotCompared(t *testing.T) {
 	const warning = "The values were not compared, because your token cannot read the path."
-	answers := map[string]answer{
-		"GET sys/internal/ui/mounts/kv/a":               ok(`{"data":{"path":"kv/","type":"kv"}}`),
+	answers := map[string]Response{
+		"GET sys/internal/ui/mounts/kv/a":               OK(`{"data":{"path":"kv/","type":"kv"}}`),
 		"GET sys/internal/ui/mounts?read_snapshot_id=x": {400, `{"errors":["no snapshots here"]}`},
-		"GET kv/a?list=true&read_snapshot_id=x":         ok(`{"data":{"keys":["b"]}}`),
-		"PUT kv/a?recover_snapshot_id=x":                ok(`{"data":{"outcome":"updated","not_compared":true}}`),
-		"PUT kv/a/b?recover_snapshot_id=x":              ok(`{"data":{"outcome":"updated","not_compared":true}}`),
+		"GET kv/a?list=true&read_snapshot_id=x":         OK(`{"data":{"keys":["b"]}}`),
+		"PUT kv/a?recover_snapshot_id=x":                OK(`{"data":{"outcome":"updated","not_compared":true}}`),
+		"PUT kv/a/b?recover_snapshot_id=x":              OK(`{"data":{"outcome":"updated","not_compared":true}}`),
 	}
-	runGolden(t, []goldenCase{
+	RunGolden(t, []GoldenCase{
 		{
-			name: "one path", args: []string{"recover", "-snapshot-id=x", "-dry-run", "kv/a"}, answers: answers,
-			stdout: "Dry run: kv/a would be updated\n", stderr: "WARNING! The server says:\n\n  * " + warning + "\n\n",
+			Name: "one path", Args: []string{"recover", "-snapshot-id=x", "-dry-run", "kv/a"}, Responses: answers,
+			Stdout: "Dry run: kv/a would be updated\n", Stderr: "WARNING! The server says:\n\n  * " + warning + "\n\n",
 		},
 		{
-			name: "a folder", args: []string{"recover", "-snapshot-id=x", "-recursive", "-overwrite", "kv/a"}, answers: answers,
-			stdout: "updated  kv/a/b  " + warning + "\n0 created, 1 updated, 0 unchanged\n",
+			Name: "a folder", Args: []string{"recover", "-snapshot-id=x", "-recursive", "-overwrite", "kv/a"}, Responses: answers,
+			Stdout: "updated  kv/a/b  " + warning + "\n0 created, 1 updated, 0 unchanged\n",
 		},
 	})
 }
@@ -69,8 +69,8 @@ func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, c := recoverOptions{snapshotID: "id"}, &call{screen: screen{options: &options{}}, flags: new(flag.FlagSet)}
-	_, listErr := o.listBelow(t.Context(), c, client, kvTarget{key: "kv"}, "")
+	o, c := recoverOptions{snapshotID: "id"}, &Call{Screen: Screen{Options: &Options{}}, Flags: new(flag.FlagSet)}
+	_, listErr := o.listBelow(t.Context(), c, client, KVTarget{Key: "kv"}, "")
 	for _, err := range []error{listErr, o.checkServer(t.Context(), c, client)} {
 		if err == nil || strings.Contains(err.Error(), "nothing was") {
 			t.Errorf("got %v", err)
@@ -79,16 +79,16 @@ func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
 }
 
 func TestRecoverOfAFolderAdvisesRecursive(t *testing.T) {
-	missing := answer{400, `{"errors":["` + nothingToRecover + `no value"]}`}
-	term := newTerminal(t, serve(t, map[string]answer{
+	missing := Response{400, `{"errors":["` + nothingToRecover + `no value"]}`}
+	term := NewTerminal(t, Serve(t, map[string]Response{
 		"GET sys/internal/ui/mounts?read_snapshot_id=x": {400, `{"errors":["no snapshots here"]}`},
-		"GET kv/team?list=true&read_snapshot_id=x":      ok(`{"data":{"keys":["b"]}}`),
+		"GET kv/team?list=true&read_snapshot_id=x":      OK(`{"data":{"keys":["b"]}}`),
 		"GET kv/unlisted": {403, `{"errors":["permission denied"]}`},
 
 		"PUT kv/team": missing, "PUT kv/unlisted": missing, "PUT kv/typo": missing,
 	}))
 	for path, want := range map[string]bool{"kv/team": true, "kv/team/": true, "kv/unlisted": true, "kv/typo": false} {
-		if got := term.run("recover", "-snapshot-id=x", path); strings.Contains(got.stderr, "add -recursive") != want {
+		if got := term.Run("recover", "-snapshot-id=x", path); strings.Contains(got.Stderr, "add -recursive") != want {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// requestJSON sends body to a path whose response has no envelope, and decodes the response into out. Either may be nil.
-func requestJSON(ctx context.Context, client *api.Client, method, path string, body, out any) error {
+// RequestJSON sends body to a path whose response has no envelope, and decodes the response into out. Either may be nil.
+func RequestJSON(ctx context.Context, client *api.Client, method, path string, body, out any) error {
 	req := client.NewRequest(method, "/v1/"+path)
 	if body != nil {
 		if err := req.SetJSONBody(body); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func texts(value any) []string {
+func Strings(value any) []string {
 	values, _ := value.([]any)
 	list := make([]string, 0, len(values))
 	for _, v := range values {
@@ -17,8 +17,8 @@ func texts(value any) []string {
 	return list
 }
 
-// stringField returns a field of a response as a string, or "" if the field is missing.
-func stringField(secret *api.Secret, name string) string {
+// StringField returns a field of a response as a string, or "" if the field is missing.
+func StringField(secret *api.Secret, name string) string {
 	if value, ok := secret.Data[name].(interface{ String() string }); ok {
 		return value.String()
 	}
@@ -26,15 +26,15 @@ func stringField(secret *api.Secret, name string) string {
 	return text
 }
 
-// sameJSON ignores encoding errors, because both values were decoded from JSON.
-func sameJSON(a, b any) bool {
+// SameJSON ignores encoding errors, because both values were decoded from JSON.
+func SameJSON(a, b any) bool {
 	x, _ := json.Marshal(a)
 	y, _ := json.Marshal(b)
 	return subtle.ConstantTimeCompare(x, y) == 1
 }
 
-// tokenAsAuth puts a lookup's answer in the form in which methods return a new token.
-func tokenAsAuth(secret *api.Secret, token string) (*api.Secret, error) {
+// TokenAsAuth puts a lookup's answer in the form in which methods return a new token.
+func TokenAsAuth(secret *api.Secret, token string) (*api.Secret, error) {
 	accessor, err := secret.TokenAccessor()
 	if err != nil {
 		return nil, err
@@ -47,8 +47,8 @@ func tokenAsAuth(secret *api.Secret, token string) (*api.Secret, error) {
 	if err != nil {
 		return nil, err
 	}
-	own := texts(secret.Data["policies"])
-	identity := texts(secret.Data["identity_policies"])
+	own := Strings(secret.Data["policies"])
+	identity := Strings(secret.Data["identity_policies"])
 	return &api.Secret{
 		RequestID: secret.RequestID,
 		Warnings:  secret.Warnings,

@@ -13,7 +13,7 @@ import (
 func TestRetriesAfterProxyError(t *testing.T) {
 	for _, contentType := range []string{"text/html", "application/json"} { // of an ingress, and of vault proxy
 		resp := &http.Response{StatusCode: http.StatusBadGateway, Header: http.Header{"Content-Type": {contentType}}}
-		if retry, _ := mayRetry(t.Context(), resp, nil); !retry {
+		if retry, _ := MayRetry(t.Context(), resp, nil); !retry {
 			t.Errorf("a 502 of type %s is not retried", contentType)
 		}
 	}
@@ -28,8 +28,8 @@ func TestLeaseRevokeRetriesRefusal(t *testing.T) {
 	}))
 	defer s.Close()
 	t.Setenv("VAULT_MAX_RETRIES", "1")
-	if got := newTerminal(t, &fakeServer{url: s.URL}).run("lease", "revoke", "-sync", "db/creds/app/1"); got.code != 0 {
-		t.Errorf("exit code %d: %s", got.code, got.stderr)
+	if got := NewTerminal(t, &FakeServer{URL: s.URL}).Run("lease", "revoke", "-sync", "db/creds/app/1"); got.Code != 0 {
+		t.Errorf("exit code %d: %s", got.Code, got.Stderr)
 	}
 }
 
@@ -40,8 +40,8 @@ func TestLeaseRevokeTimeout(t *testing.T) {
 	}))
 	defer s.Close()
 	t.Setenv("VAULT_CLIENT_TIMEOUT", "100ms")
-	got := newTerminal(t, &fakeServer{url: s.URL}).run("lease", "revoke", "-force", "-prefix", "db/")
-	if got.code != 2 || !strings.Contains(got.stderr, "or removed") || !strings.Contains(got.stderr, "vault list sys/leases/lookup/db/") {
-		t.Errorf("exit code %d: %s", got.code, got.stderr)
+	got := NewTerminal(t, &FakeServer{URL: s.URL}).Run("lease", "revoke", "-force", "-prefix", "db/")
+	if got.Code != 2 || !strings.Contains(got.Stderr, "or removed") || !strings.Contains(got.Stderr, "vault list sys/leases/lookup/db/") {
+		t.Errorf("exit code %d: %s", got.Code, got.Stderr)
 	}
 }

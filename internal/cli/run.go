@@ -26,12 +26,12 @@ import (
 
 const exitCannotRun = 126 // the code that shells use
 
-func runCommand() *command {
-	return &command{
-		name: "run", synopsis: "Run a program with secrets as environment variables",
-		usage: "[options] [-env=NAME=PATH#FIELD]... [-env-file=FILE]... -- COMMAND [ARGS...]",
-		min:   1, max: -1, output: plain, verbatim: true,
-		help: `
+func RunCommand() *Command {
+	return &Command{
+		Name: "run", Synopsis: "Run a program with secrets as environment variables",
+		Usage: "[options] [-env=NAME=PATH#FIELD]... [-env-file=FILE]... -- COMMAND [ARGS...]",
+		Min:   1, Max: -1, Output: Plain, Verbatim: true,
+		Help: `
 Reads secrets, and starts a program with them as environment variables. Nothing is written to disk. Signals such
 as SIGINT, SIGTERM and SIGHUP reach the program. This command exits with the program's exit code.
 
@@ -71,26 +71,26 @@ and the strings and numbers in JSON values. It only prevents accidents, and does
 
 With -mask, the program writes to pipes, so it may buffer its output or omit colours. The pipes close a second
 after it exits. Output that could be the start of a secret waits for the next bytes.`,
-		setup: func(f *flag.FlagSet) action {
-			var envFlags, envFiles values
+		Setup: func(f *flag.FlagSet) Action {
+			var envFlags, envFiles Values
 			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
 			f.Var(&envFiles, "env-file", "`File` with lines of the form NAME=VALUE or NAME=vault:PATH#FIELD. May be repeated.")
 			masked := f.Bool("mask", false, "Replace secrets in the program's stdout and stderr.")
 
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				if len(envFlags) == 0 && len(envFiles) == 0 {
-					return usagef("No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
+					return Usagef("No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password")
 				}
-				printsRequest := c.options.curl || c.options.policy
+				printsRequest := c.Options.Curl || c.Options.Policy
 				if printsRequest && len(envFiles) > 0 {
-					return usagef("-env-file can need many requests: leave out -output-curl-string and -output-policy")
+					return Usagef("-env-file can need many requests: leave out -output-curl-string and -output-policy")
 				}
-				if c.options.wrapTTL.Duration != 0 && !printsRequest {
-					return usagef("A wrapped response has no fields to read: leave out -wrap-ttl, and unset VAULT_WRAP_TTL")
+				if c.Options.WrapTTL.Duration != 0 && !printsRequest {
+					return Usagef("A wrapped response has no fields to read: leave out -wrap-ttl, and unset VAULT_WRAP_TTL")
 				}
 
 				r := &runner{
-					call:            c,
+					Call:            c,
 					client:          client,
 					masked:          *masked,
 					secrets:         map[string]*api.Secret{},
@@ -102,14 +102,14 @@ after it exits. Output that could be the start of a secret waits for the next by
 					return err
 				}
 				return r.run(ctx)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
 // runner collects the environment variables for one program, and the secrets that they come from.
 type runner struct {
-	*call
+	*Call
 	client  *api.Client
 	masked  bool
 	secrets map[string]*api.Secret // by path
@@ -142,10 +142,10 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		name, source = "", text
 	}
 	path, field, hasField := strings.Cut(source, "#")
-	path = cleanPath(r.resolveSecretPath(ctx, path))
+	path = CleanPath(r.ResolveSecretPath(ctx, path))
 	hasEmptyField := hasField && field == ""
 	if path == "" || hasEmptyField {
-		return usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
+		return Usagef("-env=%s does not specify a secret: use the format NAME=PATH#FIELD, such as DB_PASSWORD=secret/app#password", text)
 	}
 
 	if hasField {
@@ -160,9 +160,9 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 		return r.setAllVariables(fields, path)
 	}
 
-	keys := sortedKeys(fields)
+	keys := SortedKeys(fields)
 	if len(keys) != 1 {
-		return usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(keys, ", "), name, path)
+		return Usagef("%s has the fields %s: choose one with -env=%s=%s#FIELD", path, strings.Join(keys, ", "), name, path)
 	}
 	return r.setVariable(name, fields[keys[0]], path)
 }
@@ -175,7 +175,7 @@ func (r *runner) addField(ctx context.Context, name, path, field string) error {
 
 	value, ok := fields[field]
 	if !ok {
-		return answerf("%s has no field %q: its fields are %s", path, field, strings.Join(sortedKeys(fields), ", "))
+		return Responsef("%s has no field %q: its fields are %s", path, field, strings.Join(SortedKeys(fields), ", "))
 	}
 	return r.setVariable(name, value, path)
 }
@@ -184,7 +184,7 @@ func (r *runner) addField(ctx context.Context, name, path, field string) error {
 func (r *runner) setAllVariables(fields map[string]any, path string) error {
 	for key, value := range fields {
 		if !variableName.MatchString(key) {
-			return answerf("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
+			return Responsef("The field %q of %s is not a valid variable name: choose a name with -env=NAME=%s#%s", key, path, path, key)
 		}
 		if err := r.setVariable(key, value, path); err != nil {
 			return err
@@ -204,10 +204,10 @@ func (r *runner) setVariable(name string, value any, path string) error {
 	}
 
 	if strings.ContainsRune(text, 0) {
-		return answerf("The value for %s from %s contains a NUL byte, which is not allowed in an environment variable", name, path)
+		return Responsef("The value for %s from %s contains a NUL byte, which is not allowed in an environment variable", name, path)
 	}
 	if _, exists := r.secretVariables[name]; exists {
-		return usagef("The variable %s is set twice: remove one -env", name)
+		return Usagef("The variable %s is set twice: remove one -env", name)
 	}
 	r.secretVariables[name] = text
 	return nil
@@ -219,27 +219,27 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 		return secret.Data, nil
 	}
 
-	target, err := resolveKV(ctx, r.call, r.client, "", path)
+	target, err := ResolveKV(ctx, r.Call, r.client, "", path)
 	if err != nil {
-		return nil, apiError("Error reading "+path, err)
+		return nil, APIError("Error reading "+path, err)
 	}
 
 	apiPath := path
-	if target.v2 && !strings.HasPrefix(target.key, "data/") {
-		apiPath = target.path("data")
+	if target.V2 && !strings.HasPrefix(target.Key, "data/") {
+		apiPath = target.Path("data")
 	}
 	secret, err := r.client.Logical().ReadWithContext(ctx, apiPath)
 	if err != nil {
-		return nil, apiError("Error reading "+path, err)
+		return nil, APIError("Error reading "+path, err)
 	}
 	if secret == nil {
-		return nil, answerf("No value found at %s", apiPath)
+		return nil, Responsef("No value found at %s", apiPath)
 	}
 
-	if target.v2 {
+	if target.V2 {
 		secret.Data, _ = secret.Data["data"].(map[string]any)
 		if secret.Data == nil {
-			return nil, answerf("The latest version of %s is deleted", path)
+			return nil, Responsef("The latest version of %s is deleted", path)
 		}
 	}
 	r.secrets[path] = secret
@@ -248,14 +248,14 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 
 // run starts the program. If there are no leases to renew and no output to mask, the program replaces this process.
 func (r *runner) run(ctx context.Context) error {
-	program, err := exec.LookPath(r.args[0])
+	program, err := exec.LookPath(r.Args[0])
 	if err != nil {
 		code := exitCannotRun
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist) {
-			code = exitUnknown
+			code = ExitUnknown
 		}
 		r.revokeLeases()
-		return &failure{code, fmt.Errorf("the command cannot be run: %w", err)}
+		return &Error{code, fmt.Errorf("the command cannot be run: %w", err)}
 	}
 
 	variables := maps.Clone(r.plainVariables)
@@ -264,8 +264,8 @@ func (r *runner) run(ctx context.Context) error {
 		return r.supervise(ctx, variables)
 	}
 
-	err = syscall.Exec(program, r.args, child.Environment(variables)) //nolint:gosec // the user chose this command
-	return &failure{exitCannotRun, fmt.Errorf("the command %s cannot be run: %w", program, err)}
+	err = syscall.Exec(program, r.Args, child.Environment(variables)) //nolint:gosec // the user chose this command
+	return &Error{exitCannotRun, fmt.Errorf("the command %s cannot be run: %w", program, err)}
 }
 
 func (r *runner) hasLeases() bool {
@@ -295,13 +295,13 @@ func (r *runner) supervise(ctx context.Context, variables map[string]string) err
 	var process *child.Process
 	var err error
 	if r.masked {
-		process, err = output.start(r.args, variables, r.secretMatcher())
+		process, err = output.start(r.Args, variables, r.secretMatcher())
 	} else {
-		process, err = child.Start(r.args, variables)
+		process, err = child.Start(r.Args, variables)
 	}
 	if err != nil {
 		r.revokeLeases()
-		return &failure{exitCannotRun, err}
+		return &Error{exitCannotRun, err}
 	}
 
 	stopRenewals := func() {}
@@ -326,7 +326,7 @@ func (r *runner) supervise(ctx context.Context, variables map[string]string) err
 func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 	var watched []*api.Secret
 	if self, err := r.client.Auth().Token().LookupSelfWithContext(ctx); err == nil && self != nil {
-		if auth, err := tokenAsAuth(self, r.client.Token()); err == nil && auth.Auth.Renewable {
+		if auth, err := TokenAsAuth(self, r.client.Token()); err == nil && auth.Auth.Renewable {
 			watched = append(watched, auth)
 		}
 	}
@@ -398,7 +398,7 @@ func (r *runner) revokeLeases() {
 			if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
 				printing.Lock()
 				defer printing.Unlock()
-				r.complain(ansiYellow, fmt.Sprintf("Could not revoke the lease for %s, so its secret may still work: %v", path, err))
+				r.Warn(fmt.Sprintf("Could not revoke the lease for %s, so its secret may still work: %v", path, err))
 			}
 		})
 	}

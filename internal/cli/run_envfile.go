@@ -24,10 +24,10 @@ func parseEnvFiles(sys IO, files []string) (map[string]fileVariable, error) {
 	for _, file := range files {
 		entries, warnings, err := loadEnvFile(file)
 		if err != nil {
-			return nil, usagef("Error reading -env-file %q: %w", file, err)
+			return nil, Usagef("Error reading -env-file %q: %w", file, err)
 		}
 		if len(entries) == 0 {
-			sys.complain(ansiYellow, fmt.Sprintf("WARNING! %q sets no variables.", file)) // a failed export leaves an empty file
+			sys.Warn(fmt.Sprintf("WARNING! %q sets no variables.", file)) // a failed export leaves an empty file
 		}
 
 		isReference := map[int]bool{} // by line
@@ -35,7 +35,7 @@ func parseEnvFiles(sys IO, files []string) (map[string]fileVariable, error) {
 			location := fmt.Sprintf("%q, line %d, %s", file, entry.Line, entry.Name)
 			value, err := dotenv.ParseValue(entry.Value)
 			if err != nil {
-				return nil, usagef("%s: %w", location, err)
+				return nil, Usagef("%s: %w", location, err)
 			}
 
 			variables[entry.Name] = fileVariable{value, location}
@@ -45,7 +45,7 @@ func parseEnvFiles(sys IO, files []string) (map[string]fileVariable, error) {
 		for _, warning := range warnings {
 			isAboutFieldSeparator := isReference[warning.Line] && warning.Problem == dotenv.HashKept
 			if !isAboutFieldSeparator {
-				sys.complain(ansiYellow, fmt.Sprintf("WARNING! %q: %s", file, warning))
+				sys.Warn(fmt.Sprintf("WARNING! %q: %s", file, warning))
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func loadEnvFile(name string) (entries []dotenv.Entry, warnings []dotenv.Warning
 
 // addFileVariables adds the variables that no -env flag has set. It never reads an overridden reference.
 func (r *runner) addFileVariables(ctx context.Context, variables map[string]fileVariable) error {
-	for _, name := range sortedKeys(variables) {
+	for _, name := range SortedKeys(variables) {
 		if _, overridden := r.secretVariables[name]; overridden {
 			continue
 		}
@@ -82,7 +82,7 @@ func (r *runner) addFileVariables(ctx context.Context, variables map[string]file
 			continue
 		}
 
-		path := cleanPath(r.resolveSecretPath(ctx, variable.Path))
+		path := CleanPath(r.ResolveSecretPath(ctx, variable.Path))
 		if err := r.addField(ctx, name, path, variable.Field); err != nil {
 			return fmt.Errorf("%s: %w", variable.location, err)
 		}

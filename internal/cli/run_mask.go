@@ -26,7 +26,7 @@ var errOutputStillOpen = errors.New("a background process still has the output o
 // secretMatcher returns a matcher for the variables that came from the server. It warns about those that are too short.
 func (r *runner) secretMatcher() *mask.Matcher {
 	var secrets, tooShort []string
-	for _, name := range sortedKeys(r.secretVariables) {
+	for _, name := range SortedKeys(r.secretVariables) {
 		secrets = append(secrets, r.secretVariables[name])
 		if mask.TooShort(r.secretVariables[name]) {
 			tooShort = append(tooShort, fmt.Sprintf("%q", name))
@@ -34,11 +34,11 @@ func (r *runner) secretMatcher() *mask.Matcher {
 	}
 
 	if len(secrets) == 0 {
-		r.complain(ansiYellow, "WARNING! Nothing is masked, because no variable comes from the server.")
+		r.Warn("WARNING! Nothing is masked, because no variable comes from the server.")
 	}
 	if len(tooShort) > 0 {
 		names := strings.Join(tooShort, ", ")
-		r.complain(ansiYellow, fmt.Sprintf("WARNING! Values shorter than %d bytes are not masked: %s", mask.MinLength, names))
+		r.Warn(fmt.Sprintf("WARNING! Values shorter than %d bytes are not masked: %s", mask.MinLength, names))
 	}
 	return mask.NewMatcher(secrets)
 }
@@ -159,15 +159,15 @@ func (o *maskedOutput) finish(sys IO, code int, signals <-chan os.Signal) error 
 			stillOpen = true
 		case errors.Is(pipe.err, syscall.EPIPE): // a reader such as head wants no more
 		case pipe.err != nil:
-			return &failure{max(code, exitUsage), fmt.Errorf("cannot write the program's output: %w", pipe.err)}
+			return &Error{max(code, ExitUsage), fmt.Errorf("cannot write the program's output: %w", pipe.err)}
 		}
 	}
 
 	if stillOpen {
-		sys.complain(ansiYellow, "WARNING! The program left a background process, whose next write to stdout or stderr will fail. "+
+		sys.Warn("WARNING! The program left a background process, whose next write to stdout or stderr will fail. " +
 			"Wait for that process, or redirect its output.")
 	}
-	return silent(code)
+	return Silent(code)
 }
 
 // wait waits for the copies. A signal ends the wait, because our reader may never read again.
@@ -193,7 +193,7 @@ func (o *maskedOutput) wait(signals <-chan os.Signal) error {
 			case <-copied:
 				return nil
 			case <-time.After(2 * backgroundOutputGrace):
-				return silent(128 + int(s.(syscall.Signal)))
+				return Silent(128 + int(s.(syscall.Signal)))
 			}
 		}
 	}

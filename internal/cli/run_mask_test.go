@@ -55,7 +55,7 @@ func TestMaskSignalEndsAStuckCopy(t *testing.T) {
 
 			signals := make(chan os.Signal, 1)
 			signals <- tc.signal
-			if code := report(IO{}, output.finish(IO{}, 7, signals)); code != tc.code {
+			if code := Report(IO{}, output.finish(IO{}, 7, signals)); code != tc.code {
 				t.Errorf("%+v: exit code %d", tc, code)
 			}
 		})

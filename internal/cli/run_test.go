@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestCommandLine(t *testing.T) {
-	server := serve(t, map[string]answer{"GET secret/x": ok(`{"data":{"a":"1"}}`)})
+	server := Serve(t, map[string]Response{"GET secret/x": OK(`{"data":{"a":"1"}}`)})
 	for _, tc := range []struct {
 		args   []string
 		code   int
@@ -41,7 +42,7 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"policy", "write", "x"}, 1, "", "An argument is missing. Usage: vault policy write [options] NAME PATH\n"},
 		{[]string{"status", "-bogus"}, 1, "", "flag provided but not defined: -bogus\n"},
 		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty, raw)\n"},
-		{[]string{"status", "-format=raw", "-address=" + server.url}, 1, "", ""},
+		{[]string{"status", "-format=raw", "-address=" + server.URL}, 1, "", ""},
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
 		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These flags are read as arguments: -field\n"},
@@ -57,9 +58,9 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"transform", "x"}, 1, "", "does not have yet"},
 	} {
 		t.Run(strings.Join(tc.args, " "), func(t *testing.T) {
-			term := newTerminal(t, server)
-			got := term.run(tc.args...)
-			if got.code != tc.code || !strings.Contains(got.stdout, tc.stdout) || !strings.Contains(got.stderr, tc.stderr) {
+			term := NewTerminal(t, server)
+			got := term.Run(tc.args...)
+			if got.Code != tc.code || !strings.Contains(got.Stdout, tc.stdout) || !strings.Contains(got.Stderr, tc.stderr) {
 				t.Errorf("got %+v, want code %d, %q in stdout, %q in stderr", got, tc.code, tc.stdout, tc.stderr)
 			}
 		})
@@ -68,103 +69,103 @@ func TestCommandLine(t *testing.T) {
 
 func TestPrograms(t *testing.T) {
 	for _, name := range []string{"server", "tls"} {
-		term := newTerminal(t, nil)
+		term := NewTerminal(t, nil)
 		var got []string
-		term.programs = map[string]Program{name: func(_ context.Context, args []string) int {
+		term.Programs = map[string]Program{name: func(_ context.Context, args []string) int {
 			got = args
 			return 42
 		}}
-		if r := term.run(name, "-dev", "-config=x"); r.code != 42 || !slices.Equal(got, []string{"-dev", "-config=x"}) {
-			t.Errorf("%s: code %d, args %q", name, r.code, got)
+		if r := term.Run(name, "-dev", "-config=x"); r.Code != 42 || !slices.Equal(got, []string{"-dev", "-config=x"}) {
+			t.Errorf("%s: code %d, args %q", name, r.Code, got)
 		}
 	}
 }
 
 // Every command explains itself, under its own name, with each of its flags.
 func TestEveryCommandHasHelp(t *testing.T) {
-	term := newTerminal(t, nil)
-	var visit func(c *command, path []string)
-	visit = func(c *command, path []string) {
-		if c.absent || c.program {
+	term := NewTerminal(t, nil)
+	var visit func(c *Command, path []string)
+	visit = func(c *Command, path []string) {
+		if c.Absent || c.Program {
 			return
 		}
-		got := term.run(append(slices.Clone(path), "-h")...)
-		if got.code != 0 || got.stderr != "" || !strings.HasPrefix(got.stdout, strings.TrimSpace("Usage: vault "+strings.Join(path, " "))) {
+		got := term.Run(append(slices.Clone(path), "-h")...)
+		if got.Code != 0 || got.Stderr != "" || !strings.HasPrefix(got.Stdout, strings.TrimSpace("Usage: vault "+strings.Join(path, " "))) {
 			t.Errorf("%q -h: %+v", path, got)
 		}
-		if c.name != "" && c.synopsis == "" {
+		if c.Name != "" && c.Synopsis == "" {
 			t.Errorf("%q has no synopsis", path)
 		}
-		if strings.Contains(got.stdout, "{cmd}") || strings.Contains(got.stdout, "{program}") {
-			t.Errorf("%q -h: placeholders left in\n%s", path, got.stdout)
+		if strings.Contains(got.Stdout, "{cmd}") || strings.Contains(got.Stdout, "{program}") {
+			t.Errorf("%q -h: placeholders left in\n%s", path, got.Stdout)
 		}
-		for line := range strings.Lines(got.stdout) {
+		for line := range strings.Lines(got.Stdout) {
 			if len(strings.TrimSuffix(line, "\n")) > 118 {
 				t.Errorf("%q -h: long line %q", path, line)
 			}
 		}
-		if c.setup != nil && c.output >= plain && !strings.Contains(got.stdout, "-address=") {
+		if c.Setup != nil && c.Output >= Plain && !strings.Contains(got.Stdout, "-address=") {
 			t.Errorf("%q -h does not show the HTTP flags", path)
 		}
-		for _, sub := range c.sub {
-			visit(sub, append(slices.Clone(path), sub.name))
+		for _, sub := range c.Sub {
+			visit(sub, append(slices.Clone(path), sub.Name))
 		}
 	}
 	visit(Commands(Build{}), nil)
 }
 
 func TestColours(t *testing.T) {
-	term := newTerminal(t, serve(t, nil))
-	if got := term.run("read", "none"); got.stderr != "No value found at none\n" {
-		t.Errorf("piped: %q", got.stderr)
+	term := NewTerminal(t, Serve(t, nil))
+	if got := term.Run("read", "none"); got.Stderr != "No value found at none\n" {
+		t.Errorf("piped: %q", got.Stderr)
 	}
-	term.errIsTTY = true
-	if got := term.run("read", "none"); got.stderr != "\x1b[31mNo value found at none\x1b[0m\n" {
-		t.Errorf("on a terminal: %q", got.stderr)
+	term.ErrIsTTY = true
+	if got := term.Run("read", "none"); got.Stderr != "\x1b[31mNo value found at none\x1b[0m\n" {
+		t.Errorf("on a terminal: %q", got.Stderr)
 	}
-	term.env["VAULT_CLI_NO_COLOR"] = "1"
-	if got := term.run("read", "none"); got.stderr != "No value found at none\n" {
-		t.Errorf("with VAULT_CLI_NO_COLOR: %q", got.stderr)
+	term.Env["VAULT_CLI_NO_COLOR"] = "1"
+	if got := term.Run("read", "none"); got.Stderr != "No value found at none\n" {
+		t.Errorf("with VAULT_CLI_NO_COLOR: %q", got.Stderr)
 	}
 }
 
 func TestClientEnvironment(t *testing.T) {
-	server := serve(t, map[string]answer{"GET x": ok(`{"data":{"ttl":3600}}`)})
-	term := newTerminal(t, server)
-	term.env["VAULT_NAMESPACE"] = "team/"
-	term.env["VAULT_FORMAT"] = "json"
-	term.env["VAULT_WRAP_TTL"] = "5m"
-	got := term.run("read", "-header=X-Trace=1", "-field=ttl", "x")
-	if got.stdout != "3600\n" {
-		t.Errorf("output %q", got.stdout)
+	server := Serve(t, map[string]Response{"GET x": OK(`{"data":{"ttl":3600}}`)})
+	term := NewTerminal(t, server)
+	term.Env["VAULT_NAMESPACE"] = "team/"
+	term.Env["VAULT_FORMAT"] = "json"
+	term.Env["VAULT_WRAP_TTL"] = "5m"
+	got := term.Run("read", "-header=X-Trace=1", "-field=ttl", "x")
+	if got.Stdout != "3600\n" {
+		t.Errorf("output %q", got.Stdout)
 	}
 	for name, want := range map[string]string{
 		"X-Vault-Token": "root-token", "X-Vault-Namespace": "team", "X-Vault-Wrap-Ttl": "5m0s", "X-Trace": "1", "X-Vault-Request": "true",
 	} {
-		if value := server.last().header.Get(name); value != want {
+		if value := server.Last().Header.Get(name); value != want {
 			t.Errorf("header %s: %q, want %q", name, value, want)
 		}
 	}
-	term.run("read", "-ns=other", "x")
-	if value := server.last().header.Get("X-Vault-Namespace"); value != "other" {
+	term.Run("read", "-ns=other", "x")
+	if value := server.Last().Header.Get("X-Vault-Namespace"); value != "other" {
 		t.Errorf("-ns: namespace %q", value)
 	}
 
-	delete(term.env, "VAULT_ADDR")
-	got = term.run("read", "-output-curl-string", "x")
-	if !strings.Contains(got.stderr, "WARNING! Trying https://127.0.0.1:8200. To use another server, set VAULT_ADDR or pass -address.\n") ||
-		!strings.HasSuffix(got.stdout, " https://127.0.0.1:8200/v1/x\n") {
+	delete(term.Env, "VAULT_ADDR")
+	got = term.Run("read", "-output-curl-string", "x")
+	if !strings.Contains(got.Stderr, "WARNING! Trying https://127.0.0.1:8200. To use another server, set VAULT_ADDR or pass -address.\n") ||
+		!strings.HasSuffix(got.Stdout, " https://127.0.0.1:8200/v1/x\n") {
 		t.Errorf("no address: %+v", got)
 	}
-	got = term.run("read", "-address=http://127.0.0.1:1", "-ca-cert=/does/not/exist", "x")
-	if got.code != 1 || !strings.Contains(got.stderr, "Error setting up TLS: ") {
+	got = term.Run("read", "-address=http://127.0.0.1:1", "-ca-cert=/does/not/exist", "x")
+	if got.Code != 1 || !strings.Contains(got.Stderr, "Error setting up TLS: ") {
 		t.Errorf("no certificate: %+v", got)
 	}
 }
 
 func TestUnreachableServer(t *testing.T) {
-	term := newTerminal(t, nil)
-	term.env["VAULT_ADDR"] = "gopher://127.0.0.1" // refused by the transport, with nothing to wait for
+	term := NewTerminal(t, nil)
+	term.Env["VAULT_ADDR"] = "gopher://127.0.0.1" // refused by the transport, with nothing to wait for
 	for _, tc := range []struct {
 		args []string
 		code int
@@ -173,8 +174,8 @@ func TestUnreachableServer(t *testing.T) {
 		{[]string{"read", "secret/x"}, 2, "Error reading secret/x: "},
 		{[]string{"status"}, 1, "Error checking seal status: "},
 	} {
-		got := term.run(tc.args...)
-		if got.code != tc.code || !strings.HasPrefix(got.stderr, tc.want) {
+		got := term.Run(tc.args...)
+		if got.Code != tc.code || !strings.HasPrefix(got.Stderr, tc.want) {
 			t.Errorf("%q: %+v, want code %d, %q", tc.args, got, tc.code, tc.want)
 		}
 	}
@@ -182,35 +183,35 @@ func TestUnreachableServer(t *testing.T) {
 
 func TestHints(t *testing.T) {
 	t.Setenv("VAULT_MAX_RETRIES", "0")
-	server := serve(t, nil)
-	term := newTerminal(t, server)
-	got := term.run("read", "-address="+strings.Replace(server.url, "http:", "https:", 1), "x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR.\n") {
+	server := Serve(t, nil)
+	term := NewTerminal(t, server)
+	got := term.Run("read", "-address="+strings.Replace(server.URL, "http:", "https:", 1), "x")
+	if got.Code != 2 || !strings.HasSuffix(got.Stderr, "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR.\n") {
 		t.Errorf("HTTPS to an HTTP server: %+v", got)
 	}
 	gone := "http://" + freeport.Addr(t)
-	got = term.run("status", "-address="+gone)
-	if got.code != 1 || !strings.Contains(got.stderr, "Nothing is listening") || !strings.Contains(got.stderr, "VAULT_ADDR") {
+	got = term.Run("status", "-address="+gone)
+	if got.Code != 1 || !strings.Contains(got.Stderr, "Nothing is listening") || !strings.Contains(got.Stderr, "VAULT_ADDR") {
 		t.Errorf("no server: %+v", got)
 	}
 	for _, address := range []string{"127.0.0.1:8200", "localhost:8200", "localhost"} {
-		got = term.run("status", "-address="+address)
-		if got.code != 1 || !hintNames(got.stderr, "https://", "-address", "VAULT_ADDR") {
+		got = term.Run("status", "-address="+address)
+		if got.Code != 1 || !hintNames(got.Stderr, "https://", "-address", "VAULT_ADDR") {
 			t.Errorf("%s: %+v", address, got)
 		}
 	}
-	got = term.run("read", "-address=http://vault..svc:8200", "x")
-	if got.code != 2 || !hintNames(got.stderr, "host name", "-address", "VAULT_ADDR") {
+	got = term.Run("read", "-address=http://vault..svc:8200", "x")
+	if got.Code != 2 || !hintNames(got.Stderr, "host name", "-address", "VAULT_ADDR") {
 		t.Errorf("no such host: %+v", got)
 	}
 
-	term = newTerminal(t, serve(t, map[string]answer{"GET secret/x": {403, `{"errors":["permission denied"]}`}}))
-	if got = term.run("read", "secret/x"); strings.Contains(got.stderr, "No token") {
+	term = NewTerminal(t, Serve(t, map[string]Response{"GET secret/x": {403, `{"errors":["permission denied"]}`}}))
+	if got = term.Run("read", "secret/x"); strings.Contains(got.Stderr, "No token") {
 		t.Errorf("refused with a token: %+v", got)
 	}
-	delete(term.env, "VAULT_TOKEN")
-	got = term.run("read", "secret/x")
-	if got.code != 2 || !strings.Contains(got.stderr, "* permission denied\n") || !hintNames(got.stderr, "No token", "login", "VAULT_TOKEN") {
+	delete(term.Env, "VAULT_TOKEN")
+	got = term.Run("read", "secret/x")
+	if got.Code != 2 || !strings.Contains(got.Stderr, "* permission denied\n") || !hintNames(got.Stderr, "No token", "login", "VAULT_TOKEN") {
 		t.Errorf("refused without a token: %+v", got)
 	}
 }
@@ -223,13 +224,13 @@ func hintNames(stderr string, names ...string) bool {
 
 // TestStatusLine shows what each mode does.
 func TestStatusModes(t *testing.T) {
-	for line, want := range map[string]statusMode{
-		"scan":                           statusLate,
-		"operator raft snapshot inspect": statusLate,
-		"operator raft snapshot save":    statusAlways,
+	for line, want := range map[string]StatusMode{
+		"scan":                           StatusLate,
+		"operator raft snapshot inspect": StatusLate,
+		"operator raft snapshot save":    StatusAlways,
 	} {
-		if found, _, _ := Commands(Build{}).find(strings.Fields(line)); found.activity == "" || found.status != want {
-			t.Errorf("%s has the activity %q and the mode %d, want %d", line, found.activity, found.status, want)
+		if found, _, _ := Commands(Build{}).Find(strings.Fields(line)); found.Activity == "" || found.Status != want {
+			t.Errorf("%s has the activity %q and the mode %d, want %d", line, found.Activity, found.Status, want)
 		}
 	}
 }
@@ -240,16 +241,30 @@ func FuzzFlags(f *testing.F) {
 	f.Add("--", "-")
 	f.Fuzz(func(t *testing.T, first, second string) {
 		// Whatever stands on the command line, reading it must not panic. This command takes no arguments.
-		term := newTerminal(t, nil)
-		term.env["VAULT_ADDR"] = "http://127.0.0.1:0"
-		if got := term.run("version", "x", first, second); got.code != exitUsage {
-			t.Errorf("code %d for version x %q %q", got.code, first, second)
+		term := NewTerminal(t, nil)
+		term.Env["VAULT_ADDR"] = "http://127.0.0.1:0"
+		if got := term.Run("version", "x", first, second); got.Code != ExitUsage {
+			t.Errorf("code %d for version x %q %q", got.Code, first, second)
 		}
-		var p pairs
+		var p Pairs
 		if key, _, _ := strings.Cut(first, "="); p.Set(first) == nil && key == "" {
 			t.Errorf("pairs took %q", first)
 		}
-		_ = lateFlags(testFlags(), []string{first, second})
-		_ = wrap(first+" "+second, 20)
+		_ = LateFlags(testFlags(), []string{first, second})
+		_ = Wrap(first+" "+second, 20)
 	})
+}
+
+func TestLateFlags(t *testing.T) {
+	got := LateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
+	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
+		t.Errorf("late flags %q, want %q", got, want)
+	}
+}
+
+func testFlags() *flag.FlagSet {
+	f := flag.NewFlagSet("test", flag.ContinueOnError)
+	f.String("field", "", "")
+	f.Bool("detailed", false, "")
+	return f
 }

@@ -11,9 +11,9 @@ func TestCommandsLeaveASealedPod(t *testing.T) {
 	t.Parallel()
 	reconnecttest.Run(t, 1, reconnecttest.Respond(`{"data":{"a":"1"}}`), func(t *testing.T, service *reconnecttest.Service) {
 		t.Parallel()
-		term := newTerminal(t, nil)
-		term.env["VAULT_ADDR"], term.env["VAULT_CACERT"] = service.URL, service.CAFile
-		if got := term.run("read", "-field=a", "secret/app"); got.code != 0 {
+		term := NewTerminal(t, nil)
+		term.Env["VAULT_ADDR"], term.Env["VAULT_CACERT"] = service.URL, service.CAFile
+		if got := term.Run("read", "-field=a", "secret/app"); got.Code != 0 {
 			t.Errorf("%+v", got)
 		}
 	})

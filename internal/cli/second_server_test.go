@@ -26,12 +26,12 @@ import (
 
 // tlsRecorder is a fakeServer behind TLS. It records the name and the client certificate of a connection as headers.
 type tlsRecorder struct {
-	*fakeServer
+	*FakeServer
 	ca, key string // files; ca is also usable as a client certificate
 }
 
 func serveTLS(t *testing.T) tlsRecorder {
-	f := &fakeServer{t: t, answers: map[string]answer{"GET auth/token/lookup-self": ok(`{"data":{"ttl":1}}`)}}
+	f := &FakeServer{T: t, Responses: map[string]Response{"GET auth/token/lookup-self": OK(`{"data":{"ttl":1}}`)}}
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set("Tls", fmt.Sprintf("name=%s certificates=%d", r.TLS.ServerName, len(r.TLS.PeerCertificates)))
 		f.ServeHTTP(w, r)
@@ -40,17 +40,17 @@ func serveTLS(t *testing.T) tlsRecorder {
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.StartTLS()
 	t.Cleanup(s.Close)
-	f.url = s.URL
+	f.URL = s.URL
 
 	key, err := x509.MarshalPKCS8PrivateKey(s.TLS.Certificates[0].PrivateKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := newLaptop(t)
+	files := NewLaptop(t)
 	return tlsRecorder{
-		fakeServer: f,
-		ca:         files.writeFile("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))),
-		key:        files.writeFile("key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))),
+		FakeServer: f,
+		ca:         files.WriteFile("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))),
+		key:        files.WriteFile("key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))),
 	}
 }
 
@@ -116,151 +116,151 @@ func TestEveryLibraryVariableIsClassified(t *testing.T) {
 }
 
 func TestSecondServerGetsOnlyItsOwnSettings(t *testing.T) {
-	first, proxy, second := serveLookups(t), serveLookups(t), serveTLS(t)
-	variables := firstServerVariables(first.url, proxy.url, second)
-	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0"})
-	l.expect(0, "context add -address="+second.url+" untrusted")
-	l.expect(0, "context add -address="+second.url+" -ca-cert="+second.ca+" second")
-	l.expect(0, "login -context=second of-second")
-	l = l.with("VAULT_ADDR="+first.url, "VAULT_FROM_TOKEN=of-second")
+	first, proxy, second := ServeLookups(t), ServeLookups(t), serveTLS(t)
+	variables := firstServerVariables(first.URL, proxy.URL, second)
+	l := NewLaptop(t).Export(t, map[string]string{"VAULT_MAX_RETRIES": "0"})
+	l.Expect(0, "context add -address="+second.URL+" untrusted")
+	l.Expect(0, "context add -address="+second.URL+" -ca-cert="+second.ca+" second")
+	l.Expect(0, "login -context=second of-second")
+	l = l.With("VAULT_ADDR="+first.URL, "VAULT_FROM_TOKEN=of-second")
 
 	for name, line := range map[string]string{
 		"context": "whoami -context=second",
 		"events":  "events subscribe -context=second kv*",
 		"export":  "operator export -context=second -unencrypted " + filepath.Join(t.TempDir(), "all.json"),
 		"run":     "run -context=second -env=A=secret/a#b true",
-		"import":  "operator import -once -from=" + second.url + " -from-ca-cert=" + second.ca,
+		"import":  "operator import -once -from=" + second.URL + " -from-ca-cert=" + second.ca,
 	} {
 		t.Run(name, func(t *testing.T) {
-			requests := func(shell laptop) string {
-				second.takeRequests()
-				shell.run(strings.Fields(line)...)
-				return regexp.MustCompile(`Sec-Websocket-Key:\S+`).ReplaceAllString(strings.Join(second.takeRequests(), "\n"), "")
+			requests := func(shell Laptop) string {
+				second.TakeRequests()
+				shell.Run(strings.Fields(line)...)
+				return regexp.MustCompile(`Sec-Websocket-Key:\S+`).ReplaceAllString(strings.Join(second.TakeRequests(), "\n"), "")
 			}
 
 			want := requests(l)
 			if !strings.Contains(want, "of-second") {
 				t.Fatalf("the second server did not get its token: %s", want)
 			}
-			if got := requests(l.export(t, variables)); got != want {
+			if got := requests(l.Export(t, variables)); got != want {
 				t.Errorf("with the first server's variables, the second got\n%s\ninstead of\n%s", got, want)
 			}
-			if got := fmt.Sprint(first.takeRequests(), proxy.takeRequests()); strings.Contains(got, "of-second") {
+			if got := fmt.Sprint(first.TakeRequests(), proxy.TakeRequests()); strings.Contains(got, "of-second") {
 				t.Errorf("the first server or its proxy got %s", got)
 			}
 		})
 	}
 
-	shell := l.export(t, variables)
-	shell.expect(2, "whoami -context=untrusted", "failed to verify certificate")
-	shell.expect(2, "operator import -once -from="+second.url, "failed to verify certificate", "-from-ca-cert or VAULT_FROM_CACERT")
-	shell.expect(0, "context use second", "VAULT_CLIENT_CERT", "VAULT_HEADERS", "VAULT_HTTP_PROXY", "VAULT_PROXY_ADDR")
+	shell := l.Export(t, variables)
+	shell.Expect(2, "whoami -context=untrusted", "failed to verify certificate")
+	shell.Expect(2, "operator import -once -from="+second.URL, "failed to verify certificate", "-from-ca-cert or VAULT_FROM_CACERT")
+	shell.Expect(0, "context use second", "VAULT_CLIENT_CERT", "VAULT_HEADERS", "VAULT_HTTP_PROXY", "VAULT_PROXY_ADDR")
 	if trust.IsolatedConfig().SRVLookup {
 		t.Error("VAULT_SRV_LOOKUP applies to a second server")
 	}
 
-	shell.expect(0, "whoami -context=second -ns=own -mfa=own -client-cert="+second.ca+" -client-key="+second.key)
-	h := second.last().header
+	shell.Expect(0, "whoami -context=second -ns=own -mfa=own -client-cert="+second.ca+" -client-key="+second.key)
+	h := second.Last().Header
 	if got := fmt.Sprint(h["X-Vault-Namespace"], h["X-Vault-Mfa"], h["Tls"]); got != "[own] [own] [name= certificates=1]" {
 		t.Errorf("the flags sent %s", got)
 	}
 }
 
 func TestOldServerHasItsOwnVariables(t *testing.T) {
-	old, to, proxy := serveTLS(t), serveLookups(t), serveLookups(t)
-	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0", "VAULT_FROM_TOKEN": "of-old"})
-	l.expect(0, "context add -address="+to.url+" new")
+	old, to, proxy := serveTLS(t), ServeLookups(t), ServeLookups(t)
+	l := NewLaptop(t).Export(t, map[string]string{"VAULT_MAX_RETRIES": "0", "VAULT_FROM_TOKEN": "of-old"})
+	l.Expect(0, "context add -address="+to.URL+" new")
 
 	for _, prefix := range []string{"VAULT_FROM_", "VAULT_"} {
 		t.Run(prefix, func(t *testing.T) {
-			shell := l.export(t, map[string]string{
-				prefix + "ADDR":            old.url,
+			shell := l.Export(t, map[string]string{
+				prefix + "ADDR":            old.URL,
 				prefix + "CACERT":          old.ca,
 				prefix + "CLIENT_CERT":     old.ca,
 				prefix + "CLIENT_KEY":      old.key,
 				prefix + "HEADERS":         `{"Cookie":"of-old"}`,
 				prefix + "TLS_SERVER_NAME": "example.com",
 			})
-			shell.run("operator", "import", "-once", "-context=new", "-from="+old.url)
+			shell.Run("operator", "import", "-once", "-context=new", "-from="+old.URL)
 
-			got := fmt.Sprint(old.takeRequests())
+			got := fmt.Sprint(old.TakeRequests())
 			if !strings.Contains(got, "Cookie:[of-old]") || !strings.Contains(got, "name=example.com certificates=1") {
 				t.Errorf("the old server got %s", got)
 			}
-			if got := fmt.Sprint(to.takeRequests()); strings.Contains(got, "of-old") {
+			if got := fmt.Sprint(to.TakeRequests()); strings.Contains(got, "of-old") {
 				t.Errorf("the new server got %s", got)
 			}
 		})
 	}
 
-	line := "operator import -once -from=" + serveLookups(t).url
-	l.with("VAULT_FROM_PROXY_ADDR=" + proxy.url).run(strings.Fields(line)...)
-	if got := fmt.Sprint(proxy.takeRequests()); !strings.Contains(got, "of-old") {
+	line := "operator import -once -from=" + ServeLookups(t).URL
+	l.With("VAULT_FROM_PROXY_ADDR=" + proxy.URL).Run(strings.Fields(line)...)
+	if got := fmt.Sprint(proxy.TakeRequests()); !strings.Contains(got, "of-old") {
 		t.Errorf("the old server's proxy got %s", got)
 	}
 
-	l.with("VAULT_FROM_PROXY_ADDR=proxy:3128").expect(1, line, "VAULT_FROM_PROXY_ADDR")
-	l.with("VAULT_FROM_HEADERS=a=b").expect(1, line, "VAULT_FROM_HEADERS")
-	l.with(`VAULT_FROM_HEADERS={"x-vault-token":"a"}`).expect(1, line, "reserved")
+	l.With("VAULT_FROM_PROXY_ADDR=proxy:3128").Expect(1, line, "VAULT_FROM_PROXY_ADDR")
+	l.With("VAULT_FROM_HEADERS=a=b").Expect(1, line, "VAULT_FROM_HEADERS")
+	l.With(`VAULT_FROM_HEADERS={"x-vault-token":"a"}`).Expect(1, line, "reserved")
 }
 
 func TestNewServerGetsNoSettingOfTheOld(t *testing.T) {
-	old, proxy, to := serveLookups(t), serveLookups(t), serveTLS(t)
-	for _, server := range []*fakeServer{old, proxy} { // the proxy stands in for the old server
-		server.answers["GET sys/mounts"] = ok(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
+	old, proxy, to := ServeLookups(t), ServeLookups(t), serveTLS(t)
+	for _, server := range []*FakeServer{old, proxy} { // the proxy stands in for the old server
+		server.Responses["GET sys/mounts"] = OK(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
 	}
 
-	variables := firstServerVariables(old.url, proxy.url, to)
+	variables := firstServerVariables(old.URL, proxy.URL, to)
 	delete(variables, "VAULT_AGENT_ADDR")
 	delete(variables, "VAULT_SRV_LOOKUP")
 	maps.Copy(variables, map[string]string{
 		"VAULT_FROM_TOKEN": "of-first", "VAULT_MAX_RETRIES": "0", "VAULT_NAMESPACE": "team", "VAULT_TOKEN": "of-new",
 	})
-	l := newLaptop(t).export(t, variables)
-	line := "operator import -once -address=" + to.url + " -from=" + old.url
+	l := NewLaptop(t).Export(t, variables)
+	line := "operator import -once -address=" + to.URL + " -from=" + old.URL
 
-	if got := l.run(strings.Fields(line)...); !strings.Contains(got.stderr, "does not use VAULT_CLIENT_CERT") {
+	if got := l.Run(strings.Fields(line)...); !strings.Contains(got.Stderr, "does not use VAULT_CLIENT_CERT") {
 		t.Errorf("no warning: %+v", got)
 	}
-	got := fmt.Sprint(to.takeRequests())
+	got := fmt.Sprint(to.TakeRequests())
 	for _, want := range []string{"X-Vault-Token:[of-new]", "X-Vault-Namespace:[team", "name= certificates=0"} {
 		if !strings.Contains(got, want) || strings.Contains(got, "of-first") {
 			t.Errorf("the new server got %s, want %s and nothing of the old one", got, want)
 		}
 	}
-	if got := fmt.Sprint(proxy.takeRequests()); !strings.Contains(got, "Cookie:[of-first]") || strings.Contains(got, "CONNECT") {
+	if got := fmt.Sprint(proxy.TakeRequests()); !strings.Contains(got, "Cookie:[of-first]") || strings.Contains(got, "CONNECT") {
 		t.Errorf("the old server's proxy got %s", got)
 	}
 }
 
 func TestImportAdvisesOnTheServerThatFailed(t *testing.T) {
-	old, to, denying := serveTLS(t), serveLookups(t), serveLookups(t)
-	old.answers["GET sys/mounts"] = ok(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
-	denying.answers["GET auth/token/lookup-self"] = answer{403, `{"errors":["permission denied"]}`}
+	old, to, denying := serveTLS(t), ServeLookups(t), ServeLookups(t)
+	old.Responses["GET sys/mounts"] = OK(`{"data":{"kv/":{"type":"kv","config":{}}}}`)
+	denying.Responses["GET auth/token/lookup-self"] = Response{403, `{"errors":["permission denied"]}`}
 	closed := "http://" + freeport.Addr(t)
-	trusted := "-from=" + old.url + " -from-ca-cert=" + old.ca
+	trusted := "-from=" + old.URL + " -from-ca-cert=" + old.ca
 
-	l := newLaptop(t).export(t, map[string]string{"VAULT_MAX_RETRIES": "0"}).with(
-		"VAULT_ADDR="+to.url, "VAULT_TOKEN=of-new", "VAULT_FROM_TOKEN=of-old", "VAULT_CACERT="+old.ca, `VAULT_HEADERS={"A":"b"}`)
+	l := NewLaptop(t).Export(t, map[string]string{"VAULT_MAX_RETRIES": "0"}).With(
+		"VAULT_ADDR="+to.URL, "VAULT_TOKEN=of-new", "VAULT_FROM_TOKEN=of-old", "VAULT_CACERT="+old.ca, `VAULT_HEADERS={"A":"b"}`)
 	for flags, want := range map[string]struct {
 		text     string
 		warnings int
 	}{
-		"-from=" + old.url:              {"with -from-ca-cert or VAULT_FROM_CACERT.", 0},
+		"-from=" + old.URL:              {"with -from-ca-cert or VAULT_FROM_CACERT.", 0},
 		"-from=" + closed:               {"its address with -from.", 0},
 		"-from=127.0.0.1:1":             {"the value of -from.", 0},
-		"-from=" + denying.url:          {"set VAULT_FROM_HEADERS", 1},
+		"-from=" + denying.URL:          {"set VAULT_FROM_HEADERS", 1},
 		trusted + " -address=" + closed: {"connection refused", 0},
 	} {
-		got := l.run(strings.Fields("operator import -once " + flags)...)
-		if !strings.Contains(got.stderr+got.stdout, want.text) || strings.Count(got.stderr, "WARNING") != want.warnings {
+		got := l.Run(strings.Fields("operator import -once " + flags)...)
+		if !strings.Contains(got.Stderr+got.Stdout, want.text) || strings.Count(got.Stderr, "WARNING") != want.warnings {
 			t.Errorf("%s: want %+v in %+v", flags, want, got)
 		}
 	}
 
 	args := strings.Fields("operator import -once " + trusted)
-	got := l.with("VAULT_HTTP_PROXY="+to.url, "VAULT_PROXY_ADDR="+to.url).run(args...)
-	if !strings.HasPrefix(got.stderr, "WARNING! VAULT_PROXY_ADDR does not apply") || strings.Count(got.stderr, "WARNING") != 1 {
+	got := l.With("VAULT_HTTP_PROXY="+to.URL, "VAULT_PROXY_ADDR="+to.URL).Run(args...)
+	if !strings.HasPrefix(got.Stderr, "WARNING! VAULT_PROXY_ADDR does not apply") || strings.Count(got.Stderr, "WARNING") != 1 {
 		t.Errorf("want one warning about the proxy: %+v", got)
 	}
 }

@@ -11,52 +11,52 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// printSecret prints an answer of the logical API: one field of it, or all of it.
-func (s *screen) printSecret(secret *api.Secret) error {
-	if s.options.field != "" {
-		return s.printField(secret, s.options.field)
+// PrintSecret prints an answer of the logical API: one field of it, or all of it.
+func (s *Screen) PrintSecret(secret *api.Secret) error {
+	if s.Options.Field != "" {
+		return s.PrintField(secret, s.Options.Field)
 	}
-	s.warnings(secret.Warnings)
-	return s.print(secret, func() string { return s.secretTable(secret) })
+	s.Warnings(secret.Warnings)
+	return s.Print(secret, func() string { return s.secretTable(secret) })
 }
 
-func (s *screen) secretTable(secret *api.Secret) string {
+func (s *Screen) secretTable(secret *api.Secret) string {
 	var rows []string
 	for _, f := range secretFields(secret) {
-		text := fmt.Sprint(f.text)
+		text := fmt.Sprint(f.Text)
 		if s.OutIsTerminal {
-			text = escapeInvisible(text)
+			text = EscapeInvisible(text)
 		}
-		rows = append(rows, row(s.outName(f.name), text))
+		rows = append(rows, Row(s.OutName(f.Name), text))
 	}
 	rows = append(rows, s.mapRows(secret.Data)...)
 	if len(rows) == 0 {
 		return "" // an answer of warnings alone
 	}
-	return keyValue(rows...)
+	return KeyValue(rows...)
 }
 
-// namedField is a field of an answer outside its data: text is for tables, value for -field (durations
+// NamedField is a field of an answer outside its data: text is for tables, value for -field (durations
 // there are bare seconds, for scripts).
-type namedField struct {
-	name  string
-	text  any
-	value any
+type NamedField struct {
+	Name  string
+	Text  any
+	Value any
 }
 
-func field(name string, value any) namedField { return namedField{name, value, value} }
+func Field(name string, value any) NamedField { return NamedField{name, value, value} }
 
-func humanised(name string, seconds int) namedField {
-	return namedField{name, humanSeconds(seconds), seconds}
+func humanised(name string, seconds int) NamedField {
+	return NamedField{name, HumanSeconds(seconds), seconds}
 }
 
 // secretFields lists the fields outside the data in the order Vault prints them.
-func secretFields(secret *api.Secret) []namedField {
-	var fields []namedField
+func secretFields(secret *api.Secret) []NamedField {
+	var fields []NamedField
 	switch {
 	case secret.LeaseID != "":
-		fields = append(fields, field("lease_id", secret.LeaseID), humanised("lease_duration", secret.LeaseDuration),
-			field("lease_renewable", secret.Renewable))
+		fields = append(fields, Field("lease_id", secret.LeaseID), humanised("lease_duration", secret.LeaseDuration),
+			Field("lease_renewable", secret.Renewable))
 	case secret.LeaseDuration > 0:
 		// With no lease the duration is a hint how often to read again.
 		fields = append(fields, humanised("refresh_interval", secret.LeaseDuration))
@@ -74,68 +74,68 @@ func secretFields(secret *api.Secret) []namedField {
 	return fields
 }
 
-func authFields(auth *api.SecretAuth) []namedField {
+func authFields(auth *api.SecretAuth) []NamedField {
 	duration := humanised("token_duration", auth.LeaseDuration)
 	if auth.LeaseDuration == 0 {
-		duration.text = "∞"
+		duration.Text = "∞"
 	}
-	fields := []namedField{
-		field("token", auth.ClientToken),
-		field("token_accessor", auth.Accessor),
+	fields := []NamedField{
+		Field("token", auth.ClientToken),
+		Field("token_accessor", auth.Accessor),
 		duration,
-		field("token_renewable", auth.Renewable),
+		Field("token_renewable", auth.Renewable),
 		quoted("token_policies", auth.TokenPolicies),
 		quoted("identity_policies", auth.IdentityPolicies),
 		quoted("policies", auth.Policies),
 	}
-	for _, key := range sortedKeys(auth.Metadata) {
-		fields = append(fields, field("token_meta_"+key, auth.Metadata[key]))
+	for _, key := range SortedKeys(auth.Metadata) {
+		fields = append(fields, Field("token_meta_"+key, auth.Metadata[key]))
 	}
 	return fields
 }
 
-func quoted(name string, values []string) namedField {
-	return namedField{name, fmt.Sprintf("%q", values), values}
+func quoted(name string, values []string) NamedField {
+	return NamedField{name, fmt.Sprintf("%q", values), values}
 }
 
-func wrapFields(wrap *api.SecretWrapInfo) []namedField {
-	fields := []namedField{
-		field("wrapping_token:", wrap.Token),
-		field("wrapping_accessor:", wrap.Accessor),
+func wrapFields(wrap *api.SecretWrapInfo) []NamedField {
+	fields := []NamedField{
+		Field("wrapping_token:", wrap.Token),
+		Field("wrapping_accessor:", wrap.Accessor),
 		humanised("wrapping_token_ttl:", wrap.TTL),
-		field("wrapping_token_creation_time:", wrap.CreationTime.Format("2006-01-02 15:04:05.999999999 -0700 MST")),
-		field("wrapping_token_creation_path:", wrap.CreationPath),
+		Field("wrapping_token_creation_time:", wrap.CreationTime.Format("2006-01-02 15:04:05.999999999 -0700 MST")),
+		Field("wrapping_token_creation_path:", wrap.CreationPath),
 	}
 	if wrap.WrappedAccessor != "" {
-		fields = append(fields, field("wrapped_accessor:", wrap.WrappedAccessor))
+		fields = append(fields, Field("wrapped_accessor:", wrap.WrappedAccessor))
 	}
 	return fields
 }
 
-// printField prints one field: of those outside the data, of the data, or "data" itself.
-func (s *screen) printField(secret *api.Secret, name string) error {
+// PrintField prints one field: of those outside the data, of the data, or "data" itself.
+func (s *Screen) PrintField(secret *api.Secret, name string) error {
 	for _, f := range secretFields(secret) {
-		if strings.TrimSuffix(f.name, ":") == name {
-			return s.printValue(f.value)
+		if strings.TrimSuffix(f.Name, ":") == name {
+			return s.printValue(f.Value)
 		}
 	}
 	if value, ok := secret.Data[name]; ok {
-		if value == nil && s.isTable() { // a script would use "<nil>" as the secret
-			return usagef("Field %q not present in secret: its value is null", name)
+		if value == nil && s.IsTable() { // a script would use "<nil>" as the secret
+			return Usagef("Field %q not present in secret: its value is null", name)
 		}
 		return s.printValue(value)
 	}
 	if name == "data" && secret.Data != nil {
 		return s.printValue(secret.Data)
 	}
-	return usagef("Field %q not present in secret", name)
+	return Usagef("Field %q not present in secret", name)
 }
 
 // printValue prints a single value; as JSON or YAML if that was asked for, otherwise bare. Without a
 // terminal no newline follows, so that the value can be piped as it is.
-func (s *screen) printValue(value any) error {
-	if s.options.format == "json" || s.options.format == "yaml" {
-		return s.print(value, nil)
+func (s *Screen) printValue(value any) error {
+	if s.Options.Format == "json" || s.Options.Format == "yaml" {
+		return s.Print(value, nil)
 	}
 	text := ""
 	switch v := value.(type) {
@@ -155,124 +155,124 @@ func (s *screen) printValue(value any) error {
 	return err
 }
 
-// printKeys prints the answer of a list: its keys, or all of it when it was wrapped instead.
-func (s *screen) printKeys(secret *api.Secret, path string) error {
+// PrintKeys prints the answer of a list: its keys, or all of it when it was wrapped instead.
+func (s *Screen) PrintKeys(secret *api.Secret, path string) error {
 	if secret != nil && secret.WrapInfo != nil {
-		return s.printSecret(secret)
+		return s.PrintSecret(secret)
 	}
 	var keys []any
 	if secret != nil {
-		s.warnings(secret.Warnings)
+		s.Warnings(secret.Warnings)
 		keys, _ = secret.Data["keys"].([]any)
 	}
 	if len(keys) == 0 {
-		if !s.isTable() {
-			if err := s.print(struct{}{}, nil); err != nil {
+		if !s.IsTable() {
+			if err := s.Print(struct{}{}, nil); err != nil {
 				return err
 			}
-			return silent(exitAPI)
+			return Silent(ExitAPI)
 		}
-		return answerf("No value found at %s", s.errName(path))
+		return Responsef("No value found at %s", s.ErrName(path))
 	}
-	return s.print(keys, func() string {
-		rows := []string{row("Keys")}
+	return s.Print(keys, func() string {
+		rows := []string{Row("Keys")}
 		for _, key := range keys {
-			rows = append(rows, row(s.outName(fmt.Sprint(key))))
+			rows = append(rows, Row(s.OutName(fmt.Sprint(key))))
 		}
-		return table(rows)
+		return Table(rows)
 	})
 }
 
-// printKeyInfo prints a list with a column for each field of its key_info. As JSON or YAML it prints the whole response.
-func (s *screen) printKeyInfo(secret *api.Secret, path string) error {
-	if secret == nil || len(texts(secret.Data["keys"])) == 0 {
-		return s.printKeys(secret, path)
+// PrintKeyInfo prints a list with a column for each field of its key_info. As JSON or YAML it prints the whole response.
+func (s *Screen) PrintKeyInfo(secret *api.Secret, path string) error {
+	if secret == nil || len(Strings(secret.Data["keys"])) == 0 {
+		return s.PrintKeys(secret, path)
 	}
-	s.warnings(secret.Warnings)
-	return s.print(secret, func() string {
+	s.Warnings(secret.Warnings)
+	return s.Print(secret, func() string {
 		info, _ := secret.Data["key_info"].(map[string]any)
 		all := map[string]any{}
 		for _, entry := range info {
 			fields, _ := entry.(map[string]any)
 			maps.Copy(all, fields)
 		}
-		names := sortedKeys(all)
+		names := SortedKeys(all)
 		rows := []string{strings.Join(append([]string{"Keys"}, names...), cellDelimiter)}
-		for _, key := range texts(secret.Data["keys"]) {
+		for _, key := range Strings(secret.Data["keys"]) {
 			fields, _ := info[key].(map[string]any)
-			cells := []any{s.outName(key)}
+			cells := []any{s.OutName(key)}
 			for _, name := range names {
 				value, found := fields[name]
 				if !found {
 					value = ""
 				}
 				if text, isText := value.(string); isText { // such as the name of an entity
-					value = s.outName(text)
+					value = s.OutName(text)
 				}
 				cells = append(cells, value)
 			}
-			rows = append(rows, row(cells...))
+			rows = append(rows, Row(cells...))
 		}
-		return table(rows)
+		return Table(rows)
 	})
 }
 
-// lineSpace is what a script may leave around a path. The server refuses these characters, so no name has them.
-const lineSpace = "\t\r\n"
+// LineSpace is what a script may leave around a path. The server refuses these characters, so no name has them.
+const LineSpace = "\t\r\n"
 
-// cleanPath is a path as the API wants it: without a slash at either end, and without empty, "." and ".." segments.
+// CleanPath is a path as the API wants it: without a slash at either end, and without empty, "." and ".." segments.
 // It keeps spaces, because "db" and "db " are two names.
-func cleanPath(name string) string {
-	name = strings.Trim(strings.Trim(name, lineSpace), "/")
+func CleanPath(name string) string {
+	name = strings.Trim(strings.Trim(name, LineSpace), "/")
 	if name == "" {
 		return ""
 	}
 	return strings.Trim(slash.Clean("/"+name), "/")
 }
 
-// mountPath is the path of a mount as Vault prints it: one slash at the end.
-func mountPath(path string) string { return cleanPath(path) + "/" }
+// MountPath is the path of a mount as Vault prints it: one slash at the end.
+func MountPath(path string) string { return CleanPath(path) + "/" }
 
 // mfaFields returns the output fields for a login that is waiting for MFA.
-func mfaFields(requirement *api.MFARequirement) []namedField {
-	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
-	for _, name := range sortedKeys(requirement.MFAConstraints) {
+func mfaFields(requirement *api.MFARequirement) []NamedField {
+	fields := []NamedField{Field("mfa_request_id", requirement.MFARequestID)}
+	for _, name := range SortedKeys(requirement.MFAConstraints) {
 		for _, m := range requirement.MFAConstraints[name].Any {
 			prefix := "mfa_constraint_" + name + "_" + m.Type + "_"
-			fields = append(fields, field(prefix+"id", m.ID), field(prefix+"uses_passcode", m.UsesPasscode))
+			fields = append(fields, Field(prefix+"id", m.ID), Field(prefix+"uses_passcode", m.UsesPasscode))
 			if m.Name != "" {
-				fields = append(fields, field(prefix+"name", m.Name))
+				fields = append(fields, Field(prefix+"name", m.Name))
 			}
 		}
 	}
 	return fields
 }
 
-// printWritten prints the answer to a write, which is often nothing but success.
-func printWritten(c *call, secret *api.Secret, path string) error {
+// PrintWritten prints the answer to a write, which is often nothing but success.
+func PrintWritten(c *Call, secret *api.Secret, path string) error {
 	if secret == nil {
-		if c.options.field != "" {
-			return usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.options.field)
+		if c.Options.Field != "" {
+			return Usagef("The write succeeded, but its response is empty and has no field %q: leave out -field", c.Options.Field)
 		}
-		c.success("Data written to: %s", c.outName(path))
+		c.Success("Data written to: %s", c.OutName(path))
 		return nil
 	}
-	if secret.Auth == nil && secret.WrapInfo == nil && len(secret.Data) == 0 && c.isTable() && c.options.field == "" {
-		c.success("Data written to: %s", c.outName(path))
-		c.warnings(secret.Warnings)
+	if secret.Auth == nil && secret.WrapInfo == nil && len(secret.Data) == 0 && c.IsTable() && c.Options.Field == "" {
+		c.Success("Data written to: %s", c.OutName(path))
+		c.Warnings(secret.Warnings)
 		return nil
 	}
-	return c.printSecret(secret)
+	return c.PrintSecret(secret)
 }
 
-// printDeleted prints the answer to a delete.
-func printDeleted(c *call, secret *api.Secret, path string) error {
-	if secret != nil && (len(secret.Data) > 0 || secret.WrapInfo != nil || !c.isTable()) {
-		return c.printSecret(secret)
+// PrintDeleted prints the answer to a delete.
+func PrintDeleted(c *Call, secret *api.Secret, path string) error {
+	if secret != nil && (len(secret.Data) > 0 || secret.WrapInfo != nil || !c.IsTable()) {
+		return c.PrintSecret(secret)
 	}
-	c.success("Data deleted (if it existed) at: %s", c.outName(path))
+	c.Success("Data deleted (if it existed) at: %s", c.OutName(path))
 	if secret != nil {
-		c.warnings(secret.Warnings)
+		c.Warnings(secret.Warnings)
 	}
 	return nil
 }

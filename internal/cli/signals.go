@@ -15,8 +15,8 @@ func catchSignals(ctx context.Context) context.Context {
 	return ctx
 }
 
-// cancelOnHangup catches SIGHUP, so that temporary files are removed if the terminal closes.
-func cancelOnHangup(ctx context.Context) (_ context.Context, stop func()) {
+// CancelOnHangup catches SIGHUP, so that temporary files are removed if the terminal closes.
+func CancelOnHangup(ctx context.Context) (_ context.Context, stop func()) {
 	if signal.Ignored(syscall.SIGHUP) { // under nohup
 		return ctx, func() {}
 	}

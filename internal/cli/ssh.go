@@ -16,11 +16,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func sshCommand() *command {
-	return &command{
-		name: "ssh", synopsis: "Log in to a host over SSH",
-		usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", min: 1, max: -1, output: fielded,
-		help: `
+func SSHCommand() *Command {
+	return &Command{
+		Name: "ssh", Synopsis: "Log in to a host over SSH",
+		Usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", Min: 1, Max: -1, Output: Fielded,
+		Help: `
 Gets credentials from an SSH secrets engine, and logs in to a host with the local ssh client.
 All arguments after this command's own options are passed to ssh unchanged.
 
@@ -31,7 +31,7 @@ Sign your public key, and log in with the certificate:
 Log in with a one-time password. If sshpass is installed, it enters the password for you:
 
     $ {cmd} -mode=otp -role=my-role ubuntu@10.0.0.1 -p 2222`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			s := &sshLogin{}
 			f.StringVar(&s.mode, "mode", "", "How to log in: \"ca\" (with a signed key) or \"otp\" (with a one-time password).")
 			f.StringVar(&s.role, "role", "", "Name of the role in the SSH engine.")
@@ -76,46 +76,46 @@ type sshLogin struct {
 // sshTarget is the destination that ssh would connect to.
 type sshTarget struct{ user, host, port string }
 
-func (s *sshLogin) run(ctx context.Context, c *call) error {
+func (s *sshLogin) run(ctx context.Context, c *Call) error {
 	s.mode = strings.ToLower(s.mode)
-	var login func(context.Context, *call, *api.Client, sshTarget) error
+	var login func(context.Context, *Call, *api.Client, sshTarget) error
 	switch s.mode {
 	case "ca":
 		login = s.loginWithCertificate
 	case "otp":
 		login = s.loginWithOTP
 	case "dynamic":
-		return usagef("-mode=dynamic is not supported: use ca or otp, with a role of that type")
+		return Usagef("-mode=dynamic is not supported: use ca or otp, with a role of that type")
 	default:
-		return usagef("-mode must be ca (for a signed key) or otp (for a one-time password)")
+		return Usagef("-mode must be ca (for a signed key) or otp (for a one-time password)")
 	}
 
 	switch {
 	case s.role == "":
-		return usagef("-role is missing: pass the name of a role in the SSH engine")
+		return Usagef("-role is missing: pass the name of a role in the SSH engine")
 	case s.principals != "" && s.mode != "ca":
-		return usagef("-valid-principals applies only to certificates: use -mode=ca, or leave the flag out")
+		return Usagef("-valid-principals applies only to certificates: use -mode=ca, or leave the flag out")
 	}
 
-	s.executable = cmp.Or(s.executable, c.env("VAULT_SSH_EXECUTABLE"), "ssh")
-	s.mount = cleanPath(s.mount)
-	s.hostKeyChecking = cmp.Or(s.hostKeyChecking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
-	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
+	s.executable = cmp.Or(s.executable, c.Env("VAULT_SSH_EXECUTABLE"), "ssh")
+	s.mount = CleanPath(s.mount)
+	s.hostKeyChecking = cmp.Or(s.hostKeyChecking, c.Env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
+	s.knownHosts = cmp.Or(s.knownHosts, c.Env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
 
-	hostMount := cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
-	wantsHostCA := hostMount != "" || c.given("host-key-mount-point")
-	s.hostMount = cleanPath(cmp.Or(s.hostMount, strings.TrimSpace(hostMount)))
+	hostMount := cmp.Or(s.hostMount, c.Env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
+	wantsHostCA := hostMount != "" || c.Given("host-key-mount-point")
+	s.hostMount = CleanPath(cmp.Or(s.hostMount, strings.TrimSpace(hostMount)))
 	if wantsHostCA && s.hostMount == "" {
-		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: "+
+		return Usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: "+
 			"pass the path of the SSH engine that signs host keys, or leave it out", hostMount)
 	}
-	s.hostNames = cmp.Or(s.hostNames, c.env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
+	s.hostNames = cmp.Or(s.hostNames, c.Env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
 
-	client, err := c.client()
+	client, err := c.Client()
 	if err != nil {
 		return err
 	}
-	config, err := readSSHConfig(ctx, s.executable, c.args)
+	config, err := readSSHConfig(ctx, s.executable, c.Args)
 	if err != nil {
 		return err
 	}
@@ -123,11 +123,11 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	if !s.noExec {
 		s.dir, err = os.MkdirTemp("", "vault-ssh-")
 		if err != nil {
-			return usagef("Failed to create a temporary directory: %w", err)
+			return Usagef("Failed to create a temporary directory: %w", err)
 		}
 		defer os.RemoveAll(s.dir)
 
-		s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.args)
+		s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.Args)
 		if err != nil {
 			return err
 		}
@@ -143,9 +143,9 @@ func readSSHConfig(ctx context.Context, executable string, args []string) (map[s
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
 		if cmd.ProcessState == nil {
-			return nil, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
+			return nil, Usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
 		}
-		return nil, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
+		return nil, Usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
 
 	config := map[string]string{}
@@ -154,16 +154,16 @@ func readSSHConfig(ctx context.Context, executable string, args []string) (map[s
 		config[name] = value
 	}
 	if config["user"] == "" || config["hostname"] == "" {
-		return nil, usagef("ssh -G did not report the user and host for %q: OpenSSH 6.8 or later is required", strings.Join(args, " "))
+		return nil, Usagef("ssh -G did not report the user and host for %q: OpenSSH 6.8 or later is required", strings.Join(args, " "))
 	}
 	return config, nil
 }
 
 // loginWithOTP logs in with a one-time password. sshpass enters it if it is installed; otherwise the user types it.
-func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
+func (s *sshLogin) loginWithOTP(ctx context.Context, c *Call, client *api.Client, target sshTarget) error {
 	addr, err := net.DefaultResolver.LookupIPAddr(ctx, target.host)
 	if err != nil || len(addr) == 0 {
-		return usagef("Cannot resolve %s, and a one-time password needs an IP address: %w", target.host, err)
+		return Usagef("Cannot resolve %s, and a one-time password needs an IP address: %w", target.host, err)
 	}
 	ip := addr[0].IP
 	for _, a := range addr { // prefer IPv4
@@ -176,43 +176,43 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	path := s.mount + "/creds/" + s.role
 	secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"ip": ip.String(), "username": target.user})
 	if err != nil {
-		return apiError("Error getting a one-time password from "+path, err)
+		return APIError("Error getting a one-time password from "+path, err)
 	}
 	if secret == nil {
-		return answerf("%s returned no data: check that -mount-point is an SSH engine", path)
+		return Responsef("%s returned no data: check that -mount-point is an SSH engine", path)
 	}
 	if s.noExec {
-		return c.printSecret(secret)
+		return c.PrintSecret(secret)
 	}
 
 	password, _ := secret.Data["key"].(string)
 	if password == "" {
-		return answerf("%s returned no password: check that the role has key_type=otp", path)
+		return Responsef("%s returned no password: check that the role has key_type=otp", path)
 	}
 
 	options := append(s.hostOptions, "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
-	if port := stringField(secret, "port"); port != "" && target.port == "22" { // the role's port replaces only the default
+	if port := StringField(secret, "port"); port != "" && target.port == "22" { // the role's port replaces only the default
 		options = append(options, "-o", "Port="+port)
 	}
-	options = append(options, c.args...)
+	options = append(options, c.Args...)
 
 	sshpass, err := exec.LookPath("sshpass")
 	if err != nil {
-		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, the password is entered for you.")
+		c.Println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, the password is entered for you.")
 		return runSSH(ctx, c, nil, s.executable, options)
 	}
 
 	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))
-	var exit *failure
-	if errors.As(err, &exit) && exit.code == 6 && s.hostKeyChecking == "" {
-		c.complain(ansiYellow, "sshpass exits with code 6 if the host key is not known yet: "+
+	var exit *Error
+	if errors.As(err, &exit) && exit.Code == 6 && s.hostKeyChecking == "" {
+		c.Warn("sshpass exits with code 6 if the host key is not known yet: " +
 			"connect once with ssh, or add -strict-host-key-checking=accept-new.")
 	}
 	return err
 }
 
 // runSSH runs program attached to the terminal, and passes on its exit code.
-func runSSH(ctx context.Context, c *call, environment []string, program string, args []string) error {
+func runSSH(ctx context.Context, c *Call, environment []string, program string, args []string) error {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdin = c.Stdin
 	cmd.Stdout = c.Stdout
@@ -227,10 +227,10 @@ func runSSH(ctx context.Context, c *call, environment []string, program string, 
 
 	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return silent(max(exit.ExitCode(), exitUsage)) // ExitCode is -1 if a signal killed the process
+		return Silent(max(exit.ExitCode(), ExitUsage)) // ExitCode is -1 if a signal killed the process
 	}
 	if err != nil {
-		return usagef("Failed to run %s: %w", filepath.Base(program), err)
+		return Usagef("Failed to run %s: %w", filepath.Base(program), err)
 	}
 	return nil
 }

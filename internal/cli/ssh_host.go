@@ -63,7 +63,7 @@ func (s *sshLogin) hostKeyOptions(
 		return nil, err
 	}
 	if path := config["controlpath"]; path != "" && path != "none" { // -S overrides -o
-		return nil, usagef("-host-key-mount-point cannot verify the host of a shared connection: remove ssh's -S option")
+		return nil, Usagef("-host-key-mount-point cannot verify the host of a shared connection: remove ssh's -S option")
 	}
 	return options, nil
 }
@@ -108,25 +108,25 @@ func expandSSHTilde(path string) string {
 
 // writeKnownHosts writes a known_hosts file that trusts only the CA at -host-key-mount-point. It appends the @revoked lines.
 func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path, revoked string) error {
-	var hosts list
+	var hosts List
 	err := hosts.Set(s.hostNames)
 	if err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
-		return usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
+		return Usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
 	}
 
 	resp, err := client.Logical().ReadRawWithContext(ctx, s.hostMount+"/public_key")
 	if err != nil {
-		return apiError("Error reading "+s.hostMount+"/public_key", err)
+		return APIError("Error reading "+s.hostMount+"/public_key", err)
 	}
 	defer resp.Body.Close()
 	caKey, err := io.ReadAll(io.LimitReader(resp.Body, 1<<16))
 	if err != nil {
-		return apiError("Error reading "+s.hostMount+"/public_key", err)
+		return APIError("Error reading "+s.hostMount+"/public_key", err)
 	}
 
 	line := "@cert-authority " + hosts.String() + " " + strings.TrimSpace(string(caKey)) + "\n"
 	if err := os.WriteFile(path, []byte(line+revoked), 0o600); err != nil {
-		return usagef("Failed to write the known_hosts file: %w", err)
+		return Usagef("Failed to write the known_hosts file: %w", err)
 	}
 	return nil
 }

@@ -15,44 +15,44 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
+func (s *sshLogin) loginWithCertificate(ctx context.Context, c *Call, client *api.Client, target sshTarget) error {
 	if err := s.findKeys(); err != nil {
 		return err
 	}
 
 	content, err := os.ReadFile(s.publicKeyPath)
 	if err != nil {
-		return usagef("Failed to read the public key: %w", err)
+		return Usagef("Failed to read the public key: %w", err)
 	}
 	publicKey, err := usertext.Decode(content)
 	if err != nil {
-		return usagef("Failed to read the public key: %s: %w", s.publicKeyPath, err)
+		return Usagef("Failed to read the public key: %s: %w", s.publicKeyPath, err)
 	}
 
 	secret, err := s.signKey(ctx, client, publicKey, cmp.Or(s.principals, target.user))
 	if err != nil {
-		return apiError("Error signing "+s.publicKeyPath+" with "+s.mount+"/sign/"+s.role, err)
+		return APIError("Error signing "+s.publicKeyPath+" with "+s.mount+"/sign/"+s.role, err)
 	}
 	if secret == nil {
-		return answerf("%s/sign/%s returned no data: check that -mount-point is an SSH engine", s.mount, s.role)
+		return Responsef("%s/sign/%s returned no data: check that -mount-point is an SSH engine", s.mount, s.role)
 	}
 	if s.noExec {
-		return c.printSecret(secret)
+		return c.PrintSecret(secret)
 	}
 
-	certificate := stringField(secret, "signed_key")
+	certificate := StringField(secret, "signed_key")
 	if certificate == "" {
-		return answerf("%s/sign/%s returned no certificate: check that the role has key_type=ca", s.mount, s.role)
+		return Responsef("%s/sign/%s returned no certificate: check that the role has key_type=ca", s.mount, s.role)
 	}
 	path := filepath.Join(s.dir, "key-cert.pub")
 	if err := os.WriteFile(path, []byte(certificate), 0o600); err != nil {
-		return usagef("Failed to write the certificate: %w", err)
+		return Usagef("Failed to write the certificate: %w", err)
 	}
 
 	options := []string{"-o", "IdentitiesOnly=yes",
 		"-o", "CertificateFile=" + quoteSSHPath(path),
 		"-o", "IdentityFile=" + quoteSSHPath(s.privateKeyPath)}
-	return runSSH(ctx, c, nil, s.executable, slices.Concat(options, s.hostOptions, c.args))
+	return runSSH(ctx, c, nil, s.executable, slices.Concat(options, s.hostOptions, c.Args))
 }
 
 // findKeys fills in the key paths that the user did not set.
@@ -64,7 +64,7 @@ func (s *sshLogin) findKeys() error {
 	if s.privateKeyPath == "" {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return usagef("Failed to find your SSH key: %w; use -private-key-path", err)
+			return Usagef("Failed to find your SSH key: %w; use -private-key-path", err)
 		}
 		for _, name := range []string{"id_rsa", "id_ed25519", "id_ecdsa"} {
 			path := filepath.Join(home, ".ssh", name)
@@ -74,7 +74,7 @@ func (s *sshLogin) findKeys() error {
 			}
 		}
 		if s.privateKeyPath == "" {
-			return usagef("There is no SSH key in %s: create one with ssh-keygen, or use -private-key-path", filepath.Join(home, ".ssh"))
+			return Usagef("There is no SSH key in %s: create one with ssh-keygen, or use -private-key-path", filepath.Join(home, ".ssh"))
 		}
 	}
 

@@ -12,13 +12,13 @@ import (
 // `vault ssh` rejects invalid arguments before it sends any request.
 func TestSSHRefuses(t *testing.T) {
 	const noHostMount = "-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: pass the path of the SSH engine that signs host keys, or leave it out\n"
-	runGolden(t, []goldenCase{
-		{args: []string{"ssh"}, code: 1, stderr: "An argument is missing. Usage: vault ssh [options] [USER@]HOST [SSH OPTIONS] [COMMAND]\n", sent: []string{}},
-		{args: []string{"ssh", "-role=web", "host"}, code: 1, stderr: "-mode must be ca (for a signed key) or otp (for a one-time password)\n", sent: []string{}},
-		{args: []string{"ssh", "-mode=dynamic", "-role=web", "host"}, code: 1, stderr: "-mode=dynamic is not supported: use ca or otp, with a role of that type\n", sent: []string{}},
-		{args: []string{"ssh", "-mode=ca", "host"}, code: 1, stderr: "-role is missing: pass the name of a role in the SSH engine\n", sent: []string{}},
-		{args: []string{"ssh", "-mode=ca", "-role=web", "-host-key-mount-point=/", "127.0.0.1"}, code: 1, stderr: fmt.Sprintf(noHostMount, "/"), sent: []string{}},
-		{args: []string{"ssh", "-mode=ca", "-role=web", "-host-key-mount-point=", "127.0.0.1"}, code: 1, stderr: fmt.Sprintf(noHostMount, ""), sent: []string{}},
+	RunGolden(t, []GoldenCase{
+		{Args: []string{"ssh"}, Code: 1, Stderr: "An argument is missing. Usage: vault ssh [options] [USER@]HOST [SSH OPTIONS] [COMMAND]\n", Sent: []string{}},
+		{Args: []string{"ssh", "-role=web", "host"}, Code: 1, Stderr: "-mode must be ca (for a signed key) or otp (for a one-time password)\n", Sent: []string{}},
+		{Args: []string{"ssh", "-mode=dynamic", "-role=web", "host"}, Code: 1, Stderr: "-mode=dynamic is not supported: use ca or otp, with a role of that type\n", Sent: []string{}},
+		{Args: []string{"ssh", "-mode=ca", "host"}, Code: 1, Stderr: "-role is missing: pass the name of a role in the SSH engine\n", Sent: []string{}},
+		{Args: []string{"ssh", "-mode=ca", "-role=web", "-host-key-mount-point=/", "127.0.0.1"}, Code: 1, Stderr: fmt.Sprintf(noHostMount, "/"), Sent: []string{}},
+		{Args: []string{"ssh", "-mode=ca", "-role=web", "-host-key-mount-point=", "127.0.0.1"}, Code: 1, Stderr: fmt.Sprintf(noHostMount, ""), Sent: []string{}},
 	})
 }
 
@@ -43,10 +43,10 @@ func TestSSHEmptyResponse(t *testing.T) {
 
 	for _, mode := range []string{"otp", "ca"} {
 		t.Run(mode, func(t *testing.T) {
-			term := newTerminal(t, serve(t, map[string]answer{"PUT ssh/creds/web": noContent, "PUT ssh/sign/web": noContent}))
-			got := term.run("ssh", "-mode="+mode, "-role=web", "-no-exec", "-ssh-executable="+script,
+			term := NewTerminal(t, Serve(t, map[string]Response{"PUT ssh/creds/web": NoContent, "PUT ssh/sign/web": NoContent}))
+			got := term.Run("ssh", "-mode="+mode, "-role=web", "-no-exec", "-ssh-executable="+script,
 				"-public-key-path="+script, "-private-key-path="+script, "127.0.0.1")
-			if got.code == 0 || !strings.Contains(got.stderr, "returned no data") {
+			if got.Code == 0 || !strings.Contains(got.Stderr, "returned no data") {
 				t.Errorf("%+v", got)
 			}
 		})

@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func statusCommand() *command {
-	return &command{
-		name: "status", synopsis: "Show a server's seal and HA status",
-		usage: "[options]", output: formatted,
-		help: `
+func StatusCommand() *Command {
+	return &Command{
+		Name: "status", Synopsis: "Show a server's seal and HA status",
+		Usage: "[options]", Output: Formatted,
+		Help: `
 Prints whether the server is sealed, and its role in the cluster. The command needs no token. The exit code is 0 if
 the server is unsealed, 2 if it is sealed, and 1 on an error. A server that can neither write nor forward requests
 counts as an error.
@@ -22,8 +22,8 @@ counts as an error.
 If there are several seals, or if the only seal fails, the command also prints each seal's health on this server. If
 you add, remove or change a seal, that seal is marked as pending until "vault operator seals apply" completes. An
 unhealthy seal does not change the exit code.`,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
-			status, err := fetchStatus(ctx, client)
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
+			status, err := FetchStatus(ctx, client)
 			if err != nil {
 				return statusError("Error checking seal status", err)
 			}
@@ -31,10 +31,10 @@ unhealthy seal does not change the exit code.`,
 				return statusError("Error checking leader status", err)
 			}
 			if status.Sealed {
-				return silent(2)
+				return Silent(2)
 			}
 			if status.Unavailable { // readiness probes run this command
-				return usagef("This server can neither write nor forward requests. Run \"vault operator doctor\".")
+				return Usagef("This server can neither write nor forward requests. Run \"vault operator doctor\".")
 			}
 			return nil
 		}),
@@ -43,31 +43,31 @@ unhealthy seal does not change the exit code.`,
 
 // statusError is an API error with exit code 1, since 2 means sealed here.
 func statusError(attempt string, err error) error {
-	if isInterceptedRequest(err) {
+	if IsInterceptedRequest(err) {
 		return err
 	}
-	var failed *failure
+	var failed *Error
 	if errors.As(err, &failed) {
-		return usagef("%w", err)
+		return Usagef("%w", err)
 	}
-	return usagef("%s: %w", attempt, err)
+	return Usagef("%s: %w", attempt, err)
 }
 
-func restoreRows(r *restoreStatus) []string {
+func restoreRows(r *RestoreStatus) []string {
 	if r == nil {
 		return nil
 	}
-	rows := []string{row("Restore", r.State)}
+	rows := []string{Row("Restore", r.State)}
 	if s := r.Snapshot; s != nil {
-		rows = append(rows, row("Snapshot Taken", s.Created.Format(time.RFC3339)), row("Snapshot Cluster Name", s.ClusterName),
-			row("Snapshot Cluster ID", s.ClusterID), row("Snapshot Source", s.Source))
+		rows = append(rows, Row("Snapshot Taken", s.Created.Format(time.RFC3339)), Row("Snapshot Cluster Name", s.ClusterName),
+			Row("Snapshot Cluster ID", s.ClusterID), Row("Snapshot Source", s.Source))
 	}
 	return rows
 }
 
 // printStatus adds what sys/leader knows and prints both. A sealed or uninitialised server may not answer
 // that one; such a refusal is no error here.
-func printStatus(ctx context.Context, c *call, client *api.Client, status *sealStatus) error {
+func printStatus(ctx context.Context, c *Call, client *api.Client, status *SealStatus) error {
 	full := *status
 	if !showsSeals(&full) {
 		full.Seals, full.SharesUnseal = nil, nil
@@ -91,60 +91,60 @@ func printStatus(ctx context.Context, c *call, client *api.Client, status *sealS
 	default:
 		return err
 	}
-	c.warnings(status.Warnings)
-	return c.print(full, func() string { return statusTable(&full) })
+	c.Warnings(status.Warnings)
+	return c.Print(full, func() string { return statusTable(&full) })
 }
 
-func statusTable(s *sealStatus) string {
-	rows := []string{row("Seal Type", s.Type)}
+func statusTable(s *SealStatus) string {
+	rows := []string{Row("Seal Type", s.Type)}
 	shares := "Total Shares"
 	if s.RecoverySeal {
-		rows = append(rows, row("Recovery Seal Type", s.RecoverySealType))
+		rows = append(rows, Row("Recovery Seal Type", s.RecoverySealType))
 		shares = "Total Recovery Shares"
 	}
-	rows = append(rows, row("Initialized", s.Initialized), row("Sealed", s.Sealed), row(shares, s.N), row("Threshold", s.T))
+	rows = append(rows, Row("Initialized", s.Initialized), Row("Sealed", s.Sealed), Row(shares, s.N), Row("Threshold", s.T))
 	if s.SharesUnseal != nil {
-		rows = append(rows, row("Recovery Keys Unseal", *s.SharesUnseal))
+		rows = append(rows, Row("Recovery Keys Unseal", *s.SharesUnseal))
 	}
 	rows = append(rows, sealRows(s.Seals)...)
 	if s.Sealed {
-		rows = append(rows, row("Unseal Progress", fmt.Sprintf("%d/%d", s.Progress, s.T)), row("Unseal Nonce", s.Nonce))
+		rows = append(rows, Row("Unseal Progress", fmt.Sprintf("%d/%d", s.Progress, s.T)), Row("Unseal Nonce", s.Nonce))
 	}
 	if s.Trial {
-		rows = append(rows, row("Mode", "trial"))
+		rows = append(rows, Row("Mode", "trial"))
 	}
 	if s.VaultData != "" {
-		rows = append(rows, row("Vault Data", s.VaultData))
+		rows = append(rows, Row("Vault Data", s.VaultData))
 	}
 	rows = append(rows, restoreRows(s.Restore)...)
 	if s.Migration {
-		rows = append(rows, row("Seal Migration in Progress", s.Migration))
+		rows = append(rows, Row("Seal Migration in Progress", s.Migration))
 	}
-	rows = append(rows, row("Version", s.Version))
+	rows = append(rows, Row("Version", s.Version))
 	if s.Strongroom != "" {
-		rows = append(rows, row("Strongroom", s.Strongroom))
+		rows = append(rows, Row("Strongroom", s.Strongroom))
 	}
-	rows = append(rows, row("Build Date", s.BuildDate), row("Storage Type", s.StorageType))
+	rows = append(rows, Row("Build Date", s.BuildDate), Row("Storage Type", s.StorageType))
 	if s.ClusterName != "" && s.ClusterID != "" {
-		rows = append(rows, row("Cluster Name", s.ClusterName), row("Cluster ID", s.ClusterID))
+		rows = append(rows, Row("Cluster Name", s.ClusterName), Row("Cluster ID", s.ClusterID))
 	}
 	if s.RemovedFromCluster != nil {
-		rows = append(rows, row("Removed From Cluster", *s.RemovedFromCluster))
+		rows = append(rows, Row("Removed From Cluster", *s.RemovedFromCluster))
 	}
-	rows = append(rows, row("HA Enabled", s.HAEnabled))
-	return keyValue(append(rows, haRows(s)...)...)
+	rows = append(rows, Row("HA Enabled", s.HAEnabled))
+	return KeyValue(append(rows, haRows(s)...)...)
 }
 
-func haRows(s *sealStatus) []string {
+func haRows(s *SealStatus) []string {
 	if !s.HAEnabled || s.Sealed {
 		return nil
 	}
-	rows := []string{row("HA Cluster", s.LeaderClusterAddress)}
+	rows := []string{Row("HA Cluster", s.LeaderClusterAddress)}
 	switch {
 	case s.IsSelf:
-		rows = append(rows, row("HA Mode", "active"))
+		rows = append(rows, Row("HA Mode", "active"))
 		if !s.ActiveTime.IsZero() {
-			rows = append(rows, row("Active Since", s.ActiveTime.Format(time.RFC3339Nano)))
+			rows = append(rows, Row("Active Since", s.ActiveTime.Format(time.RFC3339Nano)))
 		}
 	default:
 		mode := "standby"
@@ -155,13 +155,13 @@ func haRows(s *sealStatus) []string {
 		if leader == "" {
 			leader = "<none>"
 		}
-		rows = append(rows, row("HA Mode", mode), row("Active Node Address", leader))
+		rows = append(rows, Row("HA Mode", mode), Row("Active Node Address", leader))
 	}
 	if s.RaftCommittedIndex > 0 {
-		rows = append(rows, row("Raft Committed Index", s.RaftCommittedIndex))
+		rows = append(rows, Row("Raft Committed Index", s.RaftCommittedIndex))
 	}
 	if s.RaftAppliedIndex > 0 {
-		rows = append(rows, row("Raft Applied Index", s.RaftAppliedIndex))
+		rows = append(rows, Row("Raft Applied Index", s.RaftAppliedIndex))
 	}
 	return rows
 }

@@ -7,14 +7,14 @@ import (
 )
 
 // showsSeals reports whether to list the seals. With one healthy seal, the output must match Vault's, because scripts parse it.
-func showsSeals(s *sealStatus) bool {
-	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h sealHealth) bool {
+func showsSeals(s *SealStatus) bool {
+	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h SealHealth) bool {
 		isMissing := !h.Configured && !h.Healthy
 		return h.Pending != "" || h.UnhealthySince != "" || isMissing
 	})
 }
 
-func sealRows(seals []sealHealth) (rows []string) {
+func sealRows(seals []SealHealth) (rows []string) {
 	for _, s := range seals {
 		key := "Seal " + s.Name
 		if s.Name != s.Type {
@@ -34,7 +34,7 @@ func sealRows(seals []sealHealth) (rows []string) {
 		if s.Pending != "" {
 			value += ", pending: " + s.Pending
 		}
-		rows = append(rows, row(key, value))
+		rows = append(rows, Row(key, value))
 	}
 	return rows
 }

@@ -52,22 +52,22 @@ Raft Applied Index      51
 )
 
 func TestStatus(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		name:    "active",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(unsealedStatus), "GET sys/leader": ok(activeLeader)},
-		stdout:  activeTable,
+	RunGolden(t, []GoldenCase{{
+		Name:      "active",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(unsealedStatus), "GET sys/leader": OK(activeLeader)},
+		Stdout:    activeTable,
 	}, {
-		name:    "standby",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(unsealedStatus), "GET sys/leader": ok(standbyLeader)},
-		stdout: strings.Replace(activeTable, "HA Mode                 active\nActive Since            2026-01-02T03:04:05.678Z",
+		Name:      "standby",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(unsealedStatus), "GET sys/leader": OK(standbyLeader)},
+		Stdout: strings.Replace(activeTable, "HA Mode                 active\nActive Since            2026-01-02T03:04:05.678Z",
 			"HA Mode                 standby\nActive Node Address     http://a:8200", 1),
 	}, {
-		name:    "standby without a leader",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(unsealedStatus), "GET sys/leader": ok(sealedLeader)},
-		stdout: `Key                    Value
+		Name:      "standby without a leader",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(unsealedStatus), "GET sys/leader": OK(sealedLeader)},
+		Stdout: `Key                    Value
 ---                    -----
 Seal Type              shamir
 Initialized            true
@@ -85,30 +85,30 @@ HA Mode                standby
 Active Node Address    <none>
 `,
 	}, {
-		name:    "sealed",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)},
-		code:    2,
-		stdout:  sealedTable,
+		Name:      "sealed",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(sealedStatus), "GET sys/leader": OK(sealedLeader)},
+		Code:      2,
+		Stdout:    sealedTable,
 	}, {
-		name:    "sealed, and the server tells no leader",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(sealedStatus), "GET sys/leader": {503, `{"errors":["Vault is sealed"]}`}},
-		code:    2,
-		stdout:  sealedTable,
+		Name:      "sealed, and the server tells no leader",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(sealedStatus), "GET sys/leader": {503, `{"errors":["Vault is sealed"]}`}},
+		Code:      2,
+		Stdout:    sealedTable,
 	}, {
-		name:    "not initialized",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": ok(freshStatus), "GET sys/leader": ok(sealedLeader)},
-		code:    2,
-		stdout: strings.NewReplacer("Initialized        true", "Initialized        false", "Shares       5", "Shares       0",
+		Name:      "not initialized",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(freshStatus), "GET sys/leader": OK(sealedLeader)},
+		Code:      2,
+		Stdout: strings.NewReplacer("Initialized        true", "Initialized        false", "Shares       5", "Shares       0",
 			"Threshold          3", "Threshold          0", "2/3", "0/0", "nonce-1", "n/a").Replace(sealedTable),
 	}, {
-		name:    "JSON",
-		args:    []string{"status", "-format=json"},
-		answers: map[string]answer{"GET sys/seal-status": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)},
-		code:    2,
-		stdout: `{
+		Name:      "JSON",
+		Args:      []string{"status", "-format=json"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(sealedStatus), "GET sys/leader": OK(sealedLeader)},
+		Code:      2,
+		Stdout: `{
   "type": "shamir",
   "initialized": true,
   "sealed": true,
@@ -126,22 +126,22 @@ Active Node Address    <none>
 }
 `,
 	}, {
-		name:    "error",
-		args:    []string{"status"},
-		answers: map[string]answer{"GET sys/seal-status": {400, `{"errors":["node is busy"]}`}},
-		code:    1,
-		stderr:  "Error checking seal status: Error making API request.\n\nURL: GET {url}/v1/sys/seal-status\nCode: 400. Errors:\n\n* node is busy\n",
+		Name:      "error",
+		Args:      []string{"status"},
+		Responses: map[string]Response{"GET sys/seal-status": {400, `{"errors":["node is busy"]}`}},
+		Code:      1,
+		Stderr:    "Error checking seal status: Error making API request.\n\nURL: GET {url}/v1/sys/seal-status\nCode: 400. Errors:\n\n* node is busy\n",
 	}})
 }
 
 const initAnswer = `{"keys":["aa","bb","cc"],"keys_base64":["qg==","uw==","zA=="],"root_token":"hvs.root"}`
 
 func TestOperatorInit(t *testing.T) {
-	fresh := map[string]answer{"GET sys/seal-status": ok(freshStatus), "PUT sys/init": ok(initAnswer), "GET sys/init": ok(`{"initialized":false}`)}
-	runGolden(t, []goldenCase{{
-		args:    []string{"operator", "init"},
-		answers: fresh,
-		stdout: `Unseal Key 1: qg==
+	fresh := map[string]Response{"GET sys/seal-status": OK(freshStatus), "PUT sys/init": OK(initAnswer), "GET sys/init": OK(`{"initialized":false}`)}
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"operator", "init"},
+		Responses: fresh,
+		Stdout: `Unseal Key 1: qg==
 Unseal Key 2: uw==
 Unseal Key 3: zA==
 
@@ -155,12 +155,12 @@ The server is sealed, and is sealed again after every restart. Unsealing takes
 Next, run "vault operator unseal" with one share at a time, then "vault login".
 To replace the shares later, run "vault operator rekey".
 `,
-		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":5,"secret_threshold":3,"stored_shares":0,"pgp_keys":null,` +
+		Sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":5,"secret_threshold":3,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":0,"recovery_threshold":0,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
 	}, {
-		args:    []string{"operator", "init", "-n=3", "-key-threshold", "2", "-format=json"},
-		answers: fresh,
-		stdout: `{
+		Args:      []string{"operator", "init", "-n=3", "-key-threshold", "2", "-format=json"},
+		Responses: fresh,
+		Stdout: `{
   "unseal_keys_b64": [
     "qg==",
     "uw==",
@@ -180,16 +180,16 @@ To replace the shares later, run "vault operator rekey".
   "root_token": "hvs.root"
 }
 `,
-		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":3,"secret_threshold":2,"stored_shares":0,"pgp_keys":null,` +
+		Sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":3,"secret_threshold":2,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":0,"recovery_threshold":0,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
 	}, {
-		name: "init of a server that unseals itself",
-		args: []string{"operator", "init"},
-		answers: map[string]answer{
-			"GET sys/seal-status": ok(`{"type":"transit","recovery_seal":true,"sealed":true}`),
-			"PUT sys/init":        ok(`{"recovery_keys":["aa"],"recovery_keys_base64":["qg=="],"root_token":"hvs.root"}`),
+		Name: "init of a server that unseals itself",
+		Args: []string{"operator", "init"},
+		Responses: map[string]Response{
+			"GET sys/seal-status": OK(`{"type":"transit","recovery_seal":true,"sealed":true}`),
+			"PUT sys/init":        OK(`{"recovery_keys":["aa"],"recovery_keys_base64":["qg=="],"root_token":"hvs.root"}`),
 		},
-		stdout: `Recovery Key 1: qg==
+		Stdout: `Recovery Key 1: qg==
 
 Initial Root Token: hvs.root
 
@@ -203,40 +203,40 @@ run "vault operator generate-root", to rekey, or to change the seal.
 
 Next, run "vault login".
 `,
-		sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":0,"secret_threshold":0,"stored_shares":0,"pgp_keys":null,` +
+		Sent: []string{"GET sys/seal-status", `PUT sys/init {"secret_shares":0,"secret_threshold":0,"stored_shares":0,"pgp_keys":null,` +
 			`"recovery_shares":5,"recovery_threshold":3,"recovery_pgp_keys":null,"root_token_pgp_key":""}`},
 	}, {
-		args:    []string{"operator", "init", "-status"},
-		answers: fresh,
-		code:    2,
-		stdout:  "Vault is not initialized\n",
+		Args:      []string{"operator", "init", "-status"},
+		Responses: fresh,
+		Code:      2,
+		Stdout:    "Vault is not initialized\n",
 	}, {
-		name:    "init -status of an initialized server",
-		args:    []string{"operator", "init", "-status"},
-		answers: map[string]answer{"GET sys/init": ok(`{"initialized":true}`)},
-		stdout:  "Vault is initialized\n",
+		Name:      "init -status of an initialized server",
+		Args:      []string{"operator", "init", "-status"},
+		Responses: map[string]Response{"GET sys/init": OK(`{"initialized":true}`)},
+		Stdout:    "Vault is initialized\n",
 	}, {
-		name:    "init -status fails",
-		args:    []string{"operator", "init", "-status"},
-		answers: map[string]answer{"GET sys/init": {400, `{"errors":["busy"]}`}},
-		code:    1,
-		stderr:  "Error checking initialization status: Error making API request.\n\nURL: GET {url}/v1/sys/init\nCode: 400. Errors:\n\n* busy\n",
+		Name:      "init -status fails",
+		Args:      []string{"operator", "init", "-status"},
+		Responses: map[string]Response{"GET sys/init": {400, `{"errors":["busy"]}`}},
+		Code:      1,
+		Stderr:    "Error checking initialization status: Error making API request.\n\nURL: GET {url}/v1/sys/init\nCode: 400. Errors:\n\n* busy\n",
 	}, {
-		name:    "init twice",
-		args:    []string{"operator", "init"},
-		answers: map[string]answer{"GET sys/seal-status": ok(unsealedStatus), "PUT sys/init": {400, `{"errors":["Vault is already initialized"]}`}},
-		code:    2,
-		stderr:  "Error initializing: Error making API request.\n\nURL: PUT {url}/v1/sys/init\nCode: 400. Errors:\n\n* Vault is already initialized\n",
+		Name:      "init twice",
+		Args:      []string{"operator", "init"},
+		Responses: map[string]Response{"GET sys/seal-status": OK(unsealedStatus), "PUT sys/init": {400, `{"errors":["Vault is already initialized"]}`}},
+		Code:      2,
+		Stderr:    "Error initializing: Error making API request.\n\nURL: PUT {url}/v1/sys/init\nCode: 400. Errors:\n\n* Vault is already initialized\n",
 	}, {
-		args:    []string{"operator", "init", "-pgp-keys=keybase:ada"},
-		answers: fresh,
-		code:    1,
-		stderr:  "Error reading PGP key \"keybase:ada\": Keybase is not supported; save the key in a file and pass the file name\n",
+		Args:      []string{"operator", "init", "-pgp-keys=keybase:ada"},
+		Responses: fresh,
+		Code:      1,
+		Stderr:    "Error reading PGP key \"keybase:ada\": Keybase is not supported; save the key in a file and pass the file name\n",
 	}})
 }
 
 func TestOperatorUnseal(t *testing.T) {
-	answers := map[string]answer{"GET sys/seal-status": ok(sealedStatus), "PUT sys/unseal": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)}
+	answers := map[string]Response{"GET sys/seal-status": OK(sealedStatus), "PUT sys/unseal": OK(sealedStatus), "GET sys/leader": OK(sealedLeader)}
 	want := `PUT sys/unseal {"key":"share-1","reset":false,"migrate":false}`
 	typed, interrupted := "share-1\n", "^C"
 	for _, tc := range []struct {
@@ -259,17 +259,17 @@ func TestOperatorUnseal(t *testing.T) {
 			"Unseal Key is missing, and -non-interactive disables the prompt: pass the value as an argument, or pipe it in\n", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			server := serve(t, answers)
-			term := newTerminal(t, server)
-			term.stdin, term.password = tc.stdin, tc.password
-			got := term.run(append([]string{"operator", "unseal"}, tc.args...)...)
-			if got.code != tc.code || got.stderr != tc.stderr {
+			server := Serve(t, answers)
+			term := NewTerminal(t, server)
+			term.Stdin, term.Password = tc.stdin, tc.password
+			got := term.Run(append([]string{"operator", "unseal"}, tc.args...)...)
+			if got.Code != tc.code || got.Stderr != tc.stderr {
 				t.Errorf("%+v, want code %d, stderr %q", got, tc.code, tc.stderr)
 			}
-			if tc.code == 0 && got.stdout != sealedTable {
-				t.Errorf("stdout\n%s\nwant\n%s", got.stdout, sealedTable)
+			if tc.code == 0 && got.Stdout != sealedTable {
+				t.Errorf("stdout\n%s\nwant\n%s", got.Stdout, sealedTable)
 			}
-			lines := slices.DeleteFunc(server.lines(), func(line string) bool { return line == "GET sys/seal-status" })
+			lines := slices.DeleteFunc(server.Lines(), func(line string) bool { return line == "GET sys/seal-status" })
 			if sent := strings.Join(lines[:min(1, len(lines))], ""); sent != tc.sent {
 				t.Errorf("sent %s, want %s", sent, tc.sent)
 			}
@@ -280,56 +280,56 @@ func TestOperatorUnseal(t *testing.T) {
 func TestRestoredSnapshotIsShownBeforeTheFirstKey(t *testing.T) {
 	restored := `{"type":"shamir","initialized":true,"sealed":true,"t":3,"n":5,"warnings":["Restored from March."],"restore":{"state":"restored",` +
 		`"snapshot":{"id":"3-42-1","created":"2026-03-01T12:00:00Z","cluster_id":"id","cluster_name":"prod","source":"upload"}}}`
-	term := newTerminal(t, serve(t, map[string]answer{"GET sys/seal-status": ok(restored), "PUT sys/unseal": ok(sealedStatus), "GET sys/leader": ok(sealedLeader)}))
+	term := NewTerminal(t, Serve(t, map[string]Response{"GET sys/seal-status": OK(restored), "PUT sys/unseal": OK(sealedStatus), "GET sys/leader": OK(sealedLeader)}))
 	want := "Restore restored Snapshot Taken 2026-03-01T12:00:00Z Snapshot Cluster Name prod Snapshot Cluster ID id Snapshot Source upload"
-	if got := term.run("status"); !strings.Contains(strings.Join(strings.Fields(got.stdout), " "), want) {
+	if got := term.Run("status"); !strings.Contains(strings.Join(strings.Fields(got.Stdout), " "), want) {
 		t.Errorf("status: %+v", got)
 	}
-	term.password = new("share-1\n")
-	if before, _, prompted := strings.Cut(term.run("operator", "unseal").stderr, "Unseal Key"); !prompted || !strings.Contains(before, "Restored from March.") {
+	term.Password = new("share-1\n")
+	if before, _, prompted := strings.Cut(term.Run("operator", "unseal").Stderr, "Unseal Key"); !prompted || !strings.Contains(before, "Restored from March.") {
 		t.Errorf("before the prompt: %q", before)
 	}
 }
 
 func TestOperatorUnsealWithAWrongShare(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args:    []string{"operator", "unseal", "wrong"},
-		answers: map[string]answer{"PUT sys/unseal": {400, `{"errors":["'key' must be a valid hex or base64 string"]}`}},
-		code:    2,
-		stderr: "Error unsealing: Error making API request.\n\nURL: PUT {url}/v1/sys/unseal\nCode: 400. Errors:\n\n" +
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"operator", "unseal", "wrong"},
+		Responses: map[string]Response{"PUT sys/unseal": {400, `{"errors":["'key' must be a valid hex or base64 string"]}`}},
+		Code:      2,
+		Stderr: "Error unsealing: Error making API request.\n\nURL: PUT {url}/v1/sys/unseal\nCode: 400. Errors:\n\n" +
 			"* 'key' must be a valid hex or base64 string\n",
 	}})
 }
 
 func TestOperatorCommands(t *testing.T) {
-	runGolden(t, []goldenCase{{
-		args:    []string{"operator", "seal"},
-		answers: map[string]answer{"PUT sys/seal": noContent},
-		stdout:  "Success! Vault is sealed.\n",
+	RunGolden(t, []GoldenCase{{
+		Args:      []string{"operator", "seal"},
+		Responses: map[string]Response{"PUT sys/seal": NoContent},
+		Stdout:    "Success! Vault is sealed.\n",
 	}, {
-		args:    []string{"operator", "step-down"},
-		answers: map[string]answer{"PUT sys/step-down": noContent},
-		stdout:  "Success! Stepped down: {url}\n",
+		Args:      []string{"operator", "step-down"},
+		Responses: map[string]Response{"PUT sys/step-down": NoContent},
+		Stdout:    "Success! Stepped down: {url}\n",
 	}, {
-		args:    []string{"operator", "key-status"},
-		answers: map[string]answer{"GET sys/key-status": ok(`{"data":{"term":2,"install_time":"2026-01-02T03:04:05Z","encryptions":42}}`)},
-		stdout:  "Key Term            2\nInstall Time        02 Jan 26 03:04 UTC\nEncryption Count    42\n",
+		Args:      []string{"operator", "key-status"},
+		Responses: map[string]Response{"GET sys/key-status": OK(`{"data":{"term":2,"install_time":"2026-01-02T03:04:05Z","encryptions":42}}`)},
+		Stdout:    "Key Term            2\nInstall Time        02 Jan 26 03:04 UTC\nEncryption Count    42\n",
 	}, {
-		args: []string{"operator", "members"},
-		answers: map[string]answer{"GET sys/ha-status": ok(`{"nodes":[{"hostname":"h1","api_address":"http://a:8200","cluster_address":"https://a:8201",` +
+		Args: []string{"operator", "members"},
+		Responses: map[string]Response{"GET sys/ha-status": OK(`{"nodes":[{"hostname":"h1","api_address":"http://a:8200","cluster_address":"https://a:8201",` +
 			`"active_node":true,"last_echo":null,"version":"1.0.0"},{"hostname":"h2","api_address":"http://b:8200","cluster_address":"https://b:8201",` +
 			`"active_node":false,"last_echo":"2026-01-02T03:04:05.5Z","version":"1.0.0"}]}`)},
-		stdout: `Host Name    API Address      Cluster Address    Active Node    Version    Upgrade Version    Redundancy Zone    Last Echo
+		Stdout: `Host Name    API Address      Cluster Address    Active Node    Version    Upgrade Version    Redundancy Zone    Last Echo
 ---------    -----------      ---------------    -----------    -------    ---------------    ---------------    ---------
 h1           http://a:8200    https://a:8201     true           1.0.0      n/a                n/a                n/a
 h2           http://b:8200    https://b:8201     false          1.0.0      n/a                n/a                2026-01-02T03:04:05Z
 `,
 	}, {
-		args: []string{"operator", "raft", "list-peers"},
-		answers: map[string]answer{"GET sys/storage/raft/configuration": ok(`{"data":{"config":{"index":1,"servers":[` +
+		Args: []string{"operator", "raft", "list-peers"},
+		Responses: map[string]Response{"GET sys/storage/raft/configuration": OK(`{"data":{"config":{"index":1,"servers":[` +
 			`{"address":"a:8201","leader":true,"node_id":"n1","protocol_version":"3","voter":true},` +
 			`{"address":"b:8201","leader":false,"node_id":"n2","protocol_version":"3","voter":false}]}}}`)},
-		stdout: `Node    Address    State       Voter
+		Stdout: `Node    Address    State       Voter
 ----    -------    -----       -----
 n1      a:8201     leader      true
 n2      b:8201     follower    false

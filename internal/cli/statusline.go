@@ -15,18 +15,18 @@ const (
 	eraseLine       = "\r\x1b[K"
 )
 
-// statusMode says when a command shows its status line. "kubectl exec -t" merges both streams, so a script may be reading the terminal.
-type statusMode int
+// StatusMode says when a command shows its status line. "kubectl exec -t" merges both streams, so a script may be reading the terminal.
+type StatusMode int
 
 const (
-	statusLate   statusMode = iota // usually quick: after lateStatusDelay, unless a format is selected
-	statusEarly                    // usually slow: after statusDelay, unless a format is selected
-	statusAlways                   // usually slow, with no formatted output: after statusDelay
+	StatusLate   StatusMode = iota // usually quick: after lateStatusDelay, unless a format is selected
+	StatusEarly                    // usually slow: after statusDelay, unless a format is selected
+	StatusAlways                   // usually slow, with no formatted output: after statusDelay
 )
 
-// statusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
+// StatusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
 // so it is erased before any output, and stays hidden during a prompt. A nil statusLine shows nothing.
-type statusLine struct {
+type StatusLine struct {
 	terminal     io.Writer
 	inBackground func() bool
 
@@ -38,14 +38,14 @@ type statusLine struct {
 	pauses  int
 }
 
-// showStatus runs a status line for c until stop is called.
-func showStatus(c *call, activity string, mode statusMode) (stop func()) {
+// ShowStatus runs a status line for c until stop is called.
+func ShowStatus(c *Call, activity string, mode StatusMode) (stop func()) {
 	if activity == "" || !canShowStatus(c, mode) {
 		return func() {}
 	}
 
-	s := &statusLine{terminal: c.Stderr, inBackground: c.inBackground, late: mode == statusLate}
-	c.statusLine = s
+	s := &StatusLine{terminal: c.Stderr, inBackground: c.inBackground, late: mode == StatusLate}
+	c.StatusLine = s
 	c.Stdin = statusReader{s, c.Stdin}
 	c.Stderr = statusWriter{s, c.Stderr}
 	if c.OutIsTerminal {
@@ -71,21 +71,21 @@ func showStatus(c *call, activity string, mode statusMode) (stop func()) {
 	}
 }
 
-func canShowStatus(c *call, mode statusMode) bool {
-	if !c.ErrIsTerminal || c.env("TERM") == "dumb" {
+func canShowStatus(c *Call, mode StatusMode) bool {
+	if !c.ErrIsTerminal || c.Env("TERM") == "dumb" {
 		return false
 	}
 	if c.outIsPipe { // the next process in a pipeline may prompt on the terminal at any time
 		return false
 	}
 
-	formatSelected := c.given("format", "field") || cmp.Or(c.env("VAULT_FORMAT"), "table") != "table"
+	formatSelected := c.Given("format", "field") || cmp.Or(c.Env("VAULT_FORMAT"), "table") != "table"
 	mayBeParsed := c.OutIsTerminal && formatSelected
-	return mode == statusAlways || !mayBeParsed
+	return mode == StatusAlways || !mayBeParsed
 }
 
 // update calls change with the lock held.
-func (s *statusLine) update(change func()) {
+func (s *StatusLine) update(change func()) {
 	if s != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -94,9 +94,9 @@ func (s *statusLine) update(change func()) {
 }
 
 // inForeground is checked before each write, because the user can move a running job to the background.
-func (s *statusLine) inForeground() bool { return s.inBackground == nil || !s.inBackground() }
+func (s *StatusLine) inForeground() bool { return s.inBackground == nil || !s.inBackground() }
 
-func (s *statusLine) draw(activity string, elapsed time.Duration) {
+func (s *StatusLine) draw(activity string, elapsed time.Duration) {
 	isDue := !s.late || elapsed >= lateStatusDelay
 	mayBePrompting := s.midLine || s.pauses > 0
 	if isDue && !mayBePrompting && s.inForeground() {
@@ -105,29 +105,29 @@ func (s *statusLine) draw(activity string, elapsed time.Duration) {
 	}
 }
 
-func (s *statusLine) erase() {
+func (s *StatusLine) erase() {
 	if s.visible && s.inForeground() {
 		fmt.Fprint(s.terminal, eraseLine)
 	}
 	s.visible = false
 }
 
-// set replaces the line's text. It must be short, because a line that wraps cannot be erased.
-func (s *statusLine) set(detail string) { s.update(func() { s.detail = detail }) }
+// Set replaces the line's text. It must be short, because a line that wraps cannot be erased.
+func (s *StatusLine) Set(detail string) { s.update(func() { s.detail = detail }) }
 
 // pause stops the updates while the user may be typing, here or at another process's prompt.
-func (s *statusLine) pause() (resume func()) {
+func (s *StatusLine) pause() (resume func()) {
 	s.update(func() { s.pauses++ })
 	return func() { s.update(func() { s.pauses-- }) }
 }
 
-// counter shows the number of bytes that are written to it. Unlike newProgress, it prints nothing to a log.
-func (s *statusLine) counter(label string, total int64) *transferProgress {
-	return &transferProgress{sys: IO{Stderr: io.Discard, statusLine: s}, label: label, total: total, quiet: true}
+// Counter shows the number of bytes that are written to it. Unlike newProgress, it prints nothing to a log.
+func (s *StatusLine) Counter(label string, total int64) *transferProgress {
+	return &transferProgress{sys: IO{Stderr: io.Discard, StatusLine: s}, label: label, total: total, quiet: true}
 }
 
 type statusWriter struct {
-	line *statusLine
+	line *StatusLine
 	to   io.Writer
 }
 
@@ -143,7 +143,7 @@ func (w statusWriter) Write(p []byte) (n int, err error) {
 }
 
 type statusReader struct {
-	line *statusLine
+	line *StatusLine
 	from io.Reader
 }
 

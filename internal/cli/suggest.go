@@ -35,7 +35,7 @@ func similarNames(typed string, names []string) []string {
 }
 
 // unknownCommand describes args, which name none of the group's commands. It repeats only words that look like names.
-func (c *command) unknownCommand(path string, args []string) string {
+func (c *Command) unknownCommand(path string, args []string) string {
 	typed, _, _ := strings.Cut(args[0], "=")
 	text := "Unknown command: " + path + " " + typed + "\n"
 	if !spelling.IsName(typed) {
@@ -43,20 +43,20 @@ func (c *command) unknownCommand(path string, args []string) string {
 	}
 
 	name := strings.TrimLeft(typed, "-")
-	isTopLevel := c.name == ""
+	isTopLevel := c.Name == ""
 	if isTopLevel && spelling.Closest(name, []string{"help", "version"}) != nil {
 		typed = name
 	}
 	if strings.HasPrefix(typed, "-") {
 		text += "Flags go after the command's name. "
 	} else if meant := c.similarCommands(typed, args[1:]); len(meant) > 0 {
-		return text + "\nDid you mean:\n" + strings.Join(prefixed("    "+path+" ", meant), "\n")
+		return text + "\nDid you mean:\n" + strings.Join(Prefixed("    "+path+" ", meant), "\n")
 	}
 	return text + fmt.Sprintf("%q lists the commands.", path+" -h")
 }
 
 // similarCommands prefers the exact name in a subgroup, then a similar name in the group itself, then a similar name in a subgroup.
-func (c *command) similarCommands(typed string, rest []string) (meant []string) {
+func (c *Command) similarCommands(typed string, rest []string) (meant []string) {
 	if spelling.Closest(typed, []string{"help"}) != nil {
 		return []string{"-h"}
 	}
@@ -70,34 +70,34 @@ func (c *command) similarCommands(typed string, rest []string) (meant []string) 
 		}
 	}
 	if candidates == nil {
-		for _, name := range similarNames(typed, sortedKeys(paths)) {
+		for _, name := range similarNames(typed, SortedKeys(paths)) {
 			candidates = append(candidates, paths[name]...)
 		}
 	}
 
 	slices.SortStableFunc(candidates, func(a, b []string) int { return len(a) - len(b) })
 	for _, path := range candidates {
-		_, words, _ := c.find(slices.Concat(path, rest)) // keeps subcommands, and drops arguments
+		_, words, _ := c.Find(slices.Concat(path, rest)) // keeps subcommands, and drops arguments
 		meant = append(meant, strings.Join(words, " "))
 	}
 	return meant[:min(len(meant), 4)]
 }
 
 // indexByName adds the path of every command below c to paths.
-func (c *command) indexByName(paths map[string][][]string, parent []string) {
-	for _, sub := range c.sub {
-		if !sub.absent {
-			path := append(slices.Clone(parent), sub.name)
-			paths[sub.name] = append(paths[sub.name], path)
+func (c *Command) indexByName(paths map[string][][]string, parent []string) {
+	for _, sub := range c.Sub {
+		if !sub.Absent {
+			path := append(slices.Clone(parent), sub.Name)
+			paths[sub.Name] = append(paths[sub.Name], path)
 			sub.indexByName(paths, path)
 		}
 	}
 }
 
-func (c *command) subNames() (names []string) {
-	for _, sub := range c.sub {
-		if !sub.absent {
-			names = append(names, sub.name)
+func (c *Command) subNames() (names []string) {
+	for _, sub := range c.Sub {
+		if !sub.Absent {
+			names = append(names, sub.Name)
 		}
 	}
 	return names
@@ -105,32 +105,32 @@ func (c *command) subNames() (names []string) {
 
 // The built-in types are only for suggestions: the server decides what exists, because it may have plugins.
 const (
-	engineTypes = "database, kubernetes, kv, kv-v2, ldap, pki, ssh, totp, transit"
-	authTypes   = "approle, cert, github, jwt, kubernetes, ldap, oidc, userpass"
-	auditTypes  = "file, http, socket, syslog"
+	EngineTypes = "database, kubernetes, kv, kv-v2, ldap, pki, ssh, totp, transit"
+	AuthTypes   = "approle, cert, github, jwt, kubernetes, ldap, oidc, userpass"
+	AuditTypes  = "file, http, socket, syslog"
 )
 
-// suggestMethod adds a suggestion to a refused login. The server does not tell an anonymous client whether the method exists.
-func suggestMethod(err error, typed string) error {
+// SuggestMethod adds a suggestion to a refused login. The server does not tell an anonymous client whether the method exists.
+func SuggestMethod(err error, typed string) error {
 	if _, refused := errors.AsType[*api.ResponseError](err); !refused {
 		return err
 	}
 
-	meant := similarNames(typed, strings.Split(authTypes+", token", ", "))
+	meant := similarNames(typed, strings.Split(AuthTypes+", token", ", "))
 	if meant == nil || slices.Contains(meant, typed) {
 		return err
 	}
 	return fmt.Errorf("%w\n\nDid you mean -method=%s?", err, strings.Join(meant, " or "))
 }
 
-// suggestType adds a suggestion to err, if err says that the server does not know the type.
-func suggestType(err error, typed, types string) error {
+// SuggestType adds a suggestion to err, if err says that the server does not know the type.
+func SuggestType(err error, typed, types string) error {
 	names := strings.Split(types, ", ")
 	text := err.Error()
 	cause, _, _ := strings.Cut(text, "; add it") // the server's advice to register a plugin
 	unknownPlugin := strings.HasSuffix(strings.TrimSpace(cause), "not found in the catalog: "+typed) && !slices.Contains(names, typed)
 	// By default, a server refuses every audit type except file with the same error, whether or not the type exists.
-	unknownDevice := types == auditTypes && strings.Contains(text, "audit device") && !slices.Contains(names, typed)
+	unknownDevice := types == AuditTypes && strings.Contains(text, "audit device") && !slices.Contains(names, typed)
 	if !unknownPlugin && !unknownDevice {
 		return err
 	}

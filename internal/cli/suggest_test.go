@@ -7,11 +7,11 @@ import (
 
 func TestSuggestions(t *testing.T) {
 	const secret = "hvs.Zm9vYmFy0LongSecret"
-	unknown := func(name string) answer {
-		return answer{400, `{"errors":["plugin not found in the catalog: ` + name + `; add it"]}`}
+	unknown := func(name string) Response {
+		return Response{400, `{"errors":["plugin not found in the catalog: ` + name + `; add it"]}`}
 	}
-	denied := answer{403, `{"errors":["permission denied"]}`}
-	term := newTerminal(t, serve(t, map[string]answer{
+	denied := Response{403, `{"errors":["permission denied"]}`}
+	term := NewTerminal(t, Serve(t, map[string]Response{
 		"POST sys/mounts/kv2": unknown("kv2"), "POST sys/auth/k8s": unknown("k8s"), "POST sys/mounts/aws": unknown("aws"),
 		"POST sys/mounts/kvv1": unknown("kvv1"),
 		"POST sys/mounts/kvv2": {400, `{"errors":["plugin not found in the catalog: kvv2"]}`}, // as Vault words it
@@ -53,13 +53,13 @@ func TestSuggestions(t *testing.T) {
 		{"secrets enable kv2", 2, "catalog: kv2\n\nDid you mean kv-v2?"},
 		{"secrets enable kvv2", 2, "Did you mean kv-v2?"},
 		{"secrets enable kvv1", 2, "Did you mean kv?"},
-		{"secrets enable aws", 2, engineTypes},
+		{"secrets enable aws", 2, EngineTypes},
 		{"secrets enable pkix", 2, "path is in use"},
 		{"auth enable k8s", 2, "Did you mean kubernetes?"},
 		{"audit enable fiel", 2, "Did you mean file?"},
 	} {
-		got := term.run(strings.Fields(tc.line)...)
-		if got.code != tc.code || got.stdout != "" || !strings.HasSuffix(got.stderr, tc.ends+"\n") || strings.Contains(got.stderr, secret) || strings.Contains(got.stderr, "Usage") {
+		got := term.Run(strings.Fields(tc.line)...)
+		if got.Code != tc.code || got.Stdout != "" || !strings.HasSuffix(got.Stderr, tc.ends+"\n") || strings.Contains(got.Stderr, secret) || strings.Contains(got.Stderr, "Usage") {
 			t.Errorf("%s: got %+v, want code %d and %q", tc.line, got, tc.code, tc.ends)
 		}
 	}

@@ -15,26 +15,26 @@ import (
 	"github.com/strongroom/strongroom/internal/health"
 )
 
-// doctorExitError returns the exit code for a report's status.
-func doctorExitError(report doctor.Report) error {
+// DoctorExitError returns the exit code for a report's status.
+func DoctorExitError(report doctor.Report) error {
 	switch report.Status {
 	case doctor.OK, doctor.Development:
 		return nil
 	case doctor.Critical:
-		return silent(1)
+		return Silent(1)
 	case doctor.Warning, doctor.Trial: // a script must notice a production server that runs as a trial
-		return silent(2)
+		return Silent(2)
 	}
-	return silent(3)
+	return Silent(3)
 }
 
-// fetchReport returns the server's report, or else one that says why there is none.
-func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
+// FetchReport returns the server's report, or else one that says why there is none.
+func FetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
 	var resp struct{ Data doctor.Report }
 	var header http.Header
 	recording := client.WithResponseCallbacks(func(r *api.Response) { header = r.Header })
-	err := requestJSON(ctx, recording, http.MethodGet, "sys/doctor", nil, &resp)
-	if isInterceptedRequest(err) {
+	err := RequestJSON(ctx, recording, http.MethodGet, "sys/doctor", nil, &resp)
+	if IsInterceptedRequest(err) {
 		return resp.Data, err
 	}
 	if err == nil {
@@ -44,7 +44,7 @@ func fetchReport(ctx context.Context, client *api.Client) (doctor.Report, error)
 		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")
 	}
 
-	advice := strings.Replace(hint(err), "\n\n", ". ", 1)
+	advice := strings.Replace(Hint(err), "\n\n", ". ", 1)
 	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + advice)}
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
 		describeRefusal(ctx, client, refused, header, &o)
@@ -57,7 +57,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 	switch refused.StatusCode {
 	case http.StatusForbidden:
 		o.Denied = true
-		if status, err := fetchStatus(ctx, client); err == nil && status.Fault.HasKind(health.ClockWrong) { // that may be the cause
+		if status, err := FetchStatus(ctx, client); err == nil && status.Fault.HasKind(health.ClockWrong) { // that may be the cause
 			o.Faults = []health.Fault{*status.Fault}
 		}
 		return
@@ -73,7 +73,7 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		o.Outage = parseEarlierOutage(text, nil)
 	}
 
-	status, err := fetchStatus(ctx, client)
+	status, err := FetchStatus(ctx, client)
 	if err != nil {
 		return
 	}
@@ -130,8 +130,8 @@ func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
 	return o
 }
 
-// formatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
-func formatReport(r doctor.Report) string {
+// FormatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
+func FormatReport(r doctor.Report) string {
 	const indent = "          "
 	lines := []string{r.Summary, ""}
 	if r.Restore != "" {
@@ -175,7 +175,7 @@ func formatReport(r doctor.Report) string {
 	}
 
 	for i, line := range lines {
-		lines[i] = printable(line)
+		lines[i] = Printable(line)
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }

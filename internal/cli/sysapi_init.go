@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// initRequest is the body of sys/init, with the field that the client library lacks.
-type initRequest struct {
+// InitRequest is the body of sys/init, with the field that the client library lacks.
+type InitRequest struct {
 	api.InitRequest
 	Force bool `json:"force,omitempty"`
 }
@@ -19,7 +19,7 @@ type initResponse struct {
 	KeysAlsoUnseal bool `json:"keys_also_unseal"`
 }
 
-func postInit(ctx context.Context, client *api.Client, request *initRequest) (out initResponse, err error) {
+func PostInit(ctx context.Context, client *api.Client, request *InitRequest) (out initResponse, err error) {
 	req := client.NewRequest(http.MethodPut, "/v1/sys/init")
 	if err := req.SetJSONBody(request); err != nil {
 		return out, err

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/health"
 )
 
-// fetchStatus is the answer of sys/seal-status, with what the stock client does not know.
-func fetchStatus(ctx context.Context, client *api.Client) (*sealStatus, error) {
+// FetchStatus is the answer of sys/seal-status, with what the stock client does not know.
+func FetchStatus(ctx context.Context, client *api.Client) (*SealStatus, error) {
 	resp, err := client.Logical().ReadRawWithContext(ctx, "sys/seal-status")
 	if resp != nil {
 		defer resp.Body.Close()
@@ -18,19 +18,19 @@ func fetchStatus(ctx context.Context, client *api.Client) (*sealStatus, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := &sealStatus{}
+	status := &SealStatus{}
 	return status, resp.DecodeJSON(status)
 }
 
-// sealStatus is the answer of `status`: that of sys/seal-status and of sys/leader in one.
-type sealStatus struct {
+// SealStatus is the answer of `status`: that of sys/seal-status and of sys/leader in one.
+type SealStatus struct {
 	api.SealStatusResponse
 	Strongroom           string         `json:"strongroom_version,omitempty"`
 	Trial                bool           `json:"trial,omitempty"`
 	VaultData            string         `json:"vault_data,omitempty"`
-	Restore              *restoreStatus `json:"restore,omitempty"`
+	Restore              *RestoreStatus `json:"restore,omitempty"`
 	SharesUnseal         *bool          `json:"shares_unseal,omitempty"`
-	Seals                []sealHealth   `json:"seals,omitempty"`
+	Seals                []SealHealth   `json:"seals,omitempty"`
 	Fault                *health.Fault  `json:"fault,omitempty"`
 	Unavailable          bool           `json:"unavailable,omitempty"`
 	HAEnabled            bool           `json:"ha_enabled"`
@@ -47,8 +47,8 @@ type sealStatus struct {
 // restoreWaiting is the state of a server whose restore block has not restored a snapshot yet.
 const restoreWaiting = "waiting"
 
-// restoreStatus is how far the restore of an empty server is.
-type restoreStatus struct {
+// RestoreStatus is how far the restore of an empty server is.
+type RestoreStatus struct {
 	State    string `json:"state"`
 	Snapshot *struct {
 		ID          string    `json:"id"`
@@ -59,8 +59,8 @@ type restoreStatus struct {
 	} `json:"snapshot,omitempty"`
 }
 
-// sealHealth is one seal in Strongroom's response to sys/seal-status.
-type sealHealth struct {
+// SealHealth is one seal in Strongroom's response to sys/seal-status.
+type SealHealth struct {
 	Name           string `json:"name"`
 	Type           string `json:"type"`
 	Configured     bool   `json:"configured"`
@@ -75,8 +75,8 @@ type sealHealth struct {
 
 // Seal types, as the API names them.
 const (
-	shamirSeal = "shamir"
-	multiSeal  = "multiseal"
+	ShamirSeal = "shamir"
+	MultiSeal  = "multiseal"
 )
 
-const snapshotAutoPath = "sys/storage/raft/snapshot-auto/"
+const SnapshotAutoPath = "sys/storage/raft/snapshot-auto/"

@@ -9,21 +9,21 @@ To start, set VAULT_ADDR to your server's address, and run "{program} login".
 If you have no server yet, "{program} server -dev" starts one to try out.`
 
 // Commands is the command table. It is built for every run, so nothing is shared between runs.
-func Commands(build Build) *command {
-	operator := operatorGroup(setupCommand(), snapshotGroup(), exportCommand(), importCommand())
-	return &command{help: rootHelp, sub: slices.Concat(
-		under("Common commands", loginCommand(), statusCommand(), kvGroup(), readCommand(), writeCommand(), listCommand(), deleteCommand(), runCommand()),
-		under("Your session", contextGroup(), whoamiCommand(), logoutCommand()),
-		under("Access", authGroup(), policyGroup(), tokenGroup(), leaseGroup(), namespaceGroup(), auditGroup()),
-		under("Secrets", secretsGroup(), patchCommand(), scanCommand(), recoverCommand(), unwrapCommand(), eventsGroup(), pkiGroup(), sshCommand(), transitGroup()),
-		under("Servers", serverCommand(), operator, monitorCommand(), debugCommand(), pluginGroup(), versionHistoryCommand()),
-		under("Applications and Kubernetes", agentCommand(), proxyCommand(), kubectlCommand(), injectorCommand(), driverCommand(), providerCommand(), tlsCommand()),
-		under("Other commands", completionCommand(), pathHelpCommand(), printGroup(), versionCommand(build), absent("transform"), absent("hcp")),
+func Commands(build Build) *Command {
+	operator := OperatorGroup(SetupCommand(), SnapshotGroup(), ExportCommand(), ImportCommand())
+	return &Command{Help: rootHelp, Sub: slices.Concat(
+		under("Common commands", LoginCommand(), StatusCommand(), KVGroup(), ReadCommand(), WriteCommand(), ListCommand(), DeleteCommand(), RunCommand()),
+		under("Your session", ContextGroup(), WhoamiCommand(), LogoutCommand()),
+		under("Access", AuthGroup(), PolicyGroup(), TokenGroup(), LeaseGroup(), NamespaceGroup(), AuditGroup()),
+		under("Secrets", SecretsGroup(), PatchCommand(), ScanCommand(), RecoverCommand(), UnwrapCommand(), EventsGroup(), PKIGroup(), SSHCommand(), TransitGroup()),
+		under("Servers", serverCommand(), operator, MonitorCommand(), DebugCommand(), PluginGroup(), VersionHistoryCommand()),
+		under("Applications and Kubernetes", AgentCommand(), proxyCommand(), kubectlCommand(), injectorCommand(), driverCommand(), providerCommand(), tlsCommand()),
+		under("Other commands", CompletionCommand(), pathHelpCommand(), printGroup(), versionCommand(build), Absent("transform"), Absent("hcp")),
 	)}
 }
 
 // under lists commands below a heading in the help.
-func under(heading string, section ...*command) []*command {
-	section[0].heading = heading
+func under(heading string, section ...*Command) []*Command {
+	section[0].Heading = heading
 	return section
 }

@@ -7,16 +7,16 @@ import (
 	"unicode"
 )
 
-// countOf returns "1 secret" or "2 secrets".
-func countOf(n int, noun string) string {
+// CountOf returns "1 secret" or "2 secrets".
+func CountOf(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// byteSize is n bytes for people: "236 B", "26.1 KB".
-func byteSize(n int64) string {
+// ByteSize is n bytes for people: "236 B", "26.1 KB".
+func ByteSize(n int64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%d B", n)
 	}
@@ -27,11 +27,11 @@ func byteSize(n int64) string {
 	return strings.TrimSuffix(fmt.Sprintf("%.1f", value), ".0") + " " + units[0]
 }
 
-// textLines collects the lines of a report.
-type textLines []string
+// Lines collects the lines of a report.
+type Lines []string
 
-// add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
-func (l *textLines) add(format string, args ...any) {
+// Add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
+func (l *Lines) Add(format string, args ...any) {
 	var line strings.Builder
 	for _, r := range fmt.Sprintf(format, args...) {
 		if unicode.IsPrint(r) {
@@ -43,9 +43,9 @@ func (l *textLines) add(format string, args ...any) {
 	*l = append(*l, line.String())
 }
 
-func (l textLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
+func (l Lines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
 
-func prefixed(prefix string, texts []string) []string {
+func Prefixed(prefix string, texts []string) []string {
 	all := make([]string, 0, len(texts))
 	for _, text := range texts {
 		all = append(all, prefix+text)

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// parseAt parses the value of -at. A time without a zone gets the zone of now, and sets zoneAssumed.
-func parseAt(text string, now time.Time) (at time.Time, zoneAssumed bool, err error) {
+// ParseAt parses the value of -at. A time without a zone gets the zone of now, and sets zoneAssumed.
+func ParseAt(text string, now time.Time) (at time.Time, zoneAssumed bool, err error) {
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	if age, ok := parseAgo(text); ok {
 		return now.Add(-age), false, nil
@@ -101,11 +101,11 @@ func parseAgo(text string) (age time.Duration, ok bool) {
 	return age, true
 }
 
-// formatTime includes milliseconds, as object names do, so that passing a printed time to -at selects the same snapshot.
-func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+// FormatTime includes milliseconds, as object names do, so that passing a printed time to -at selects the same snapshot.
+func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// formatAge keeps the two largest units: "45s", "3h12m", "9d4h".
-func formatAge(age time.Duration) string {
+// FormatAge keeps the two largest units: "45s", "3h12m", "9d4h".
+func FormatAge(age time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case age >= day:

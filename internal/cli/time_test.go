@@ -29,7 +29,7 @@ func TestParseAt(t *testing.T) {
 		"1 day 2 hours ago":             "2026-03-08T21:30:00Z",
 		"1w":                            "2026-03-02T23:30:00Z",
 	} {
-		at, assumed, err := parseAt(text, now)
+		at, assumed, err := ParseAt(text, now)
 		got := at.UTC().Format(time.RFC3339Nano)
 		if assumed {
 			got += " assumed"
@@ -40,7 +40,7 @@ func TestParseAt(t *testing.T) {
 	}
 	for _, text := range []string{"", "-", "ago", "5", "UTC", "01/02/2026", "2026-02-30", "24:30", "2026-03-01 14:30 EST", "2026-03-01 2:30 PM", "2026-03-01-05",
 		"14:30 +99", "5ms", "1 month ago", "in 2h", "999999999999d"} {
-		if at, _, err := parseAt(text, now); err == nil {
+		if at, _, err := ParseAt(text, now); err == nil {
 			t.Errorf("%q is taken for %s", text, at)
 		}
 	}
@@ -50,7 +50,7 @@ func FuzzParseAt(f *testing.F) {
 	f.Add("2026-03-01 14:30:00.5 +01:00")
 	f.Add("1 day 2.5h ago")
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _, _ = parseAt(text, time.Unix(1_700_000_000, 0))
+		_, _, _ = ParseAt(text, time.Unix(1_700_000_000, 0))
 		if age, ok := parseAgo(text); ok && age < 0 {
 			t.Errorf("%q is %s ago", text, age)
 		}
@@ -59,7 +59,7 @@ func FuzzParseAt(f *testing.F) {
 
 func TestFormatAge(t *testing.T) {
 	for age, want := range map[time.Duration]string{-time.Minute: "0s", 95500 * time.Millisecond: "1m35s", 3*time.Hour + 721*time.Second: "3h12m", 220 * time.Hour: "9d4h"} {
-		if got := formatAge(age); got != want {
+		if got := FormatAge(age); got != want {
 			t.Errorf("%s is %s, want %s", age, got, want)
 		}
 	}

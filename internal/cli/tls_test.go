@@ -40,19 +40,19 @@ func TestTLS(t *testing.T) {
 		{"another name", nil, []string{"-ca-cert=" + ca, "-tls-server-name=other.test"}, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			term := newTerminal(t, nil)
-			term.env["VAULT_ADDR"] = server.URL
+			term := NewTerminal(t, nil)
+			term.Env["VAULT_ADDR"] = server.URL
 			for name, value := range tc.env {
-				term.env[name] = value
+				term.Env[name] = value
 			}
-			got := term.run(append(append([]string{"read", "-field=a"}, tc.args...), "x")...)
-			if tc.ok && (got.code != 0 || got.stdout != "b") {
+			got := term.Run(append(append([]string{"read", "-field=a"}, tc.args...), "x")...)
+			if tc.ok && (got.Code != 0 || got.Stdout != "b") {
 				t.Errorf("%+v", got)
 			}
-			if tc.name == "unknown authority" && !strings.HasSuffix(got.stderr, "pass the CA certificate with -ca-cert or VAULT_CACERT.\n") {
-				t.Errorf("no hint in %q", got.stderr)
+			if tc.name == "unknown authority" && !strings.HasSuffix(got.Stderr, "pass the CA certificate with -ca-cert or VAULT_CACERT.\n") {
+				t.Errorf("no hint in %q", got.Stderr)
 			}
-			if !tc.ok && (got.code != 2 || !strings.Contains(got.stderr, "x509: ")) {
+			if !tc.ok && (got.Code != 2 || !strings.Contains(got.Stderr, "x509: ")) {
 				t.Errorf("%+v, want a refusal", got)
 			}
 		})

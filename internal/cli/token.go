@@ -9,40 +9,40 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func tokenGroup() *command {
-	return &command{
-		name: "token", synopsis: "Create, look up, renew and revoke tokens",
-		help: "A token authenticates a request. The token's policies decide what the request may do.",
-		sub: []*command{
+func TokenGroup() *Command {
+	return &Command{
+		Name: "token", Synopsis: "Create, look up, renew and revoke tokens",
+		Help: "A token authenticates a request. The token's policies decide what the request may do.",
+		Sub: []*Command{
 			tokenCapabilitiesCommand(), tokenCreateCommand(), tokenLookupCommand(), tokenRenewCommand(), tokenRevokeCommand(),
 		},
 	}
 }
 
-func tokenCreateCommand() *command {
-	return &command{
-		name: "create", synopsis: "Create a token",
-		usage: "[options]", output: fielded,
-		help: `
+func tokenCreateCommand() *Command {
+	return &Command{
+		Name: "create", Synopsis: "Create a token",
+		Usage: "[options]", Output: Fielded,
+		Help: `
 Creates a child of the token in use, with some or all of the parent's policies. Revoking the parent revokes the
 child too, unless you pass -orphan.
 
     $ {cmd} -policy=app -ttl=1h`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var t tokenCreate
 			t.declare(f)
-			return request(t.run).action()
+			return Request(t.run).Action()
 		},
 	}
 }
 
 type tokenCreate struct {
 	id, displayName, kind, role, entityAlias string
-	lifetime, explicitMax, period            ttl
+	lifetime, explicitMax, period            TTL
 	renewable, orphan, noDefaultPolicy       bool
 	uses                                     int
-	metadata                                 pairs
-	policies                                 list
+	metadata                                 Pairs
+	policies                                 List
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
@@ -62,23 +62,23 @@ func (t *tokenCreate) declare(f *flag.FlagSet) {
 	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to associate with the token. Requires -role.")
 }
 
-func (t *tokenCreate) run(ctx context.Context, c *call, client *api.Client) error {
+func (t *tokenCreate) run(ctx context.Context, c *Call, client *api.Client) error {
 	opts := &api.TokenCreateRequest{
 		ID:              t.id,
 		Policies:        t.policies,
 		Metadata:        t.metadata,
-		TTL:             t.lifetime.text(),
+		TTL:             t.lifetime.Text(),
 		NoParent:        t.orphan,
 		NoDefaultPolicy: t.noDefaultPolicy,
 		DisplayName:     t.displayName,
 		NumUses:         t.uses,
 		Renewable:       &t.renewable,
-		ExplicitMaxTTL:  t.explicitMax.text(),
-		Period:          t.period.text(),
+		ExplicitMaxTTL:  t.explicitMax.Text(),
+		Period:          t.period.Text(),
 		Type:            t.kind,
 		EntityAlias:     t.entityAlias,
 	}
-	if t.kind == "batch" && !c.given("renewable") {
+	if t.kind == "batch" && !c.Given("renewable") {
 		opts.Renewable = nil // a batch token cannot be renewed
 	}
 	var secret *api.Secret
@@ -89,20 +89,20 @@ func (t *tokenCreate) run(ctx context.Context, c *call, client *api.Client) erro
 		secret, err = client.Auth().Token().CreateWithContext(ctx, opts)
 	}
 	if err != nil {
-		return apiError("Error creating token", err)
+		return APIError("Error creating token", err)
 	}
-	return c.printSecret(secret)
+	return c.PrintSecret(secret)
 }
 
-func tokenLookupCommand() *command {
-	return &command{
-		name: "lookup", synopsis: "Print a token's policies and TTL",
-		usage: "[options] [TOKEN | ACCESSOR]", max: 1, output: fielded,
-		help: "Prints the details of the given token, or of the token in use.",
-		setup: func(f *flag.FlagSet) action {
+func tokenLookupCommand() *Command {
+	return &Command{
+		Name: "lookup", Synopsis: "Print a token's policies and TTL",
+		Usage: "[options] [TOKEN | ACCESSOR]", Max: 1, Output: Fielded,
+		Help: "Prints the details of the given token, or of the token in use.",
+		Setup: func(f *flag.FlagSet) Action {
 			var accessor bool
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				token, err := tokenArg(ctx, c, accessor)
 				if err != nil {
 					return err
@@ -118,38 +118,38 @@ func tokenLookupCommand() *command {
 					secret, err = tokens.LookupWithContext(ctx, token)
 				}
 				if err != nil {
-					return apiError("Error looking up token", err)
+					return APIError("Error looking up token", err)
 				}
-				return c.printSecret(secret)
-			}).action()
+				return c.PrintSecret(secret)
+			}).Action()
 		},
 	}
 }
 
 // tokenArg is the optional argument of the token commands; "-" reads it from stdin.
-func tokenArg(ctx context.Context, c *call, accessor bool) (string, error) {
-	if len(c.args) == 0 {
+func tokenArg(ctx context.Context, c *Call, accessor bool) (string, error) {
+	if len(c.Args) == 0 {
 		if accessor {
-			return "", usagef("-accessor needs the accessor as an argument")
+			return "", Usagef("-accessor needs the accessor as an argument")
 		}
 		return "", nil
 	}
-	return c.secretArg(ctx, 0, "Token")
+	return c.SecretArg(ctx, 0, "Token")
 }
 
-func tokenRenewCommand() *command {
-	return &command{
-		name: "renew", synopsis: "Extend a token's TTL",
-		usage: "[options] [TOKEN]", max: 1, output: fielded,
-		help: "Renews the given token, or the token in use. A token cannot be renewed beyond its maximum TTL.",
-		setup: func(f *flag.FlagSet) action {
+func tokenRenewCommand() *Command {
+	return &Command{
+		Name: "renew", Synopsis: "Extend a token's TTL",
+		Usage: "[options] [TOKEN]", Max: 1, Output: Fielded,
+		Help: "Renews the given token, or the token in use. A token cannot be renewed beyond its maximum TTL.",
+		Setup: func(f *flag.FlagSet) Action {
 			var accessor bool
-			var increment ttl
+			var increment TTL
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
 			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is still renewed.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				token, err := tokenArg(ctx, c, accessor)
 				if err != nil {
 					return err
@@ -165,52 +165,52 @@ func tokenRenewCommand() *command {
 					secret, err = tokens.RenewWithContext(ctx, token, seconds)
 				}
 				if err != nil {
-					return apiError("Error renewing token", err)
+					return APIError("Error renewing token", err)
 				}
 				if *mustFulfil && secret != nil && secret.Auth != nil && secret.Auth.LeaseDuration < seconds {
-					return usagef("The token was renewed for only %s instead of %s: log in again to get a token that lasts longer",
-						humanSeconds(secret.Auth.LeaseDuration), humanSeconds(seconds))
+					return Usagef("The token was renewed for only %s instead of %s: log in again to get a token that lasts longer",
+						HumanSeconds(secret.Auth.LeaseDuration), HumanSeconds(seconds))
 				}
-				return c.printSecret(secret)
-			}).action()
+				return c.PrintSecret(secret)
+			}).Action()
 		},
 	}
 }
 
-func tokenRevokeCommand() *command {
-	return &command{
-		name: "revoke", synopsis: "Revoke a token, with its children and leases", activity: "Revoking",
-		usage: "[options] [TOKEN | ACCESSOR]", max: 1, output: plain,
-		help: `
+func tokenRevokeCommand() *Command {
+	return &Command{
+		Name: "revoke", Synopsis: "Revoke a token, with its children and leases", Activity: "Revoking",
+		Usage: "[options] [TOKEN | ACCESSOR]", Max: 1, Output: Plain,
+		Help: `
 Revokes a token, its child tokens, and all their leases. -mode=orphan keeps the children. -mode=path revokes
 the tokens that were issued at a path, such as auth/userpass/login/ada.`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var accessor, self bool
 			var mode string
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.BoolVar(&self, "self", false, "Revoke the token in use.")
 			f.StringVar(&mode, "mode", "", "\"orphan\" revokes the token but keeps its children. \"path\" treats the argument as a path, and revokes the tokens that were issued there.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
 				return runTokenRevoke(ctx, c, client, accessor, self, mode)
-			}).action()
+			}).Action()
 		},
 	}
 }
 
-func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, self bool, mode string) error {
+func runTokenRevoke(ctx context.Context, c *Call, client *api.Client, accessor, self bool, mode string) error {
 	switch {
-	case self && len(c.args) > 0:
-		return usagef("-self revokes the token in use: leave out either -self or the argument")
-	case !self && len(c.args) == 0:
-		return usagef("Name the token to revoke, or pass -self to revoke the one in use")
+	case self && len(c.Args) > 0:
+		return Usagef("-self revokes the token in use: leave out either -self or the argument")
+	case !self && len(c.Args) == 0:
+		return Usagef("Name the token to revoke, or pass -self to revoke the one in use")
 	case self && accessor:
-		return usagef("-self and -accessor cannot be combined: pass only one of these flags")
+		return Usagef("-self and -accessor cannot be combined: pass only one of these flags")
 	case self && mode != "":
-		return usagef("-mode needs the token or path as an argument: leave out -self")
+		return Usagef("-mode needs the token or path as an argument: leave out -self")
 	case accessor && mode != "":
-		return usagef("-mode needs a token or a path, not an accessor: leave out -accessor")
+		return Usagef("-mode needs a token or a path, not an accessor: leave out -accessor")
 	case mode != "" && mode != "orphan" && mode != "path":
-		return usagef("Invalid mode: %s (valid: orphan, path)", mode)
+		return Usagef("Invalid mode: %s (valid: orphan, path)", mode)
 	}
 	token, err := tokenArg(ctx, c, accessor)
 	if err != nil {
@@ -230,46 +230,46 @@ func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, 
 		err = tokens.RevokeTreeWithContext(ctx, token)
 	}
 	if err != nil {
-		return apiError("Error revoking token", err)
+		return APIError("Error revoking token", err)
 	}
-	c.println("Success! Revoked the token, unless it was already gone.")
+	c.Println("Success! Revoked the token, unless it was already gone.")
 	return nil
 }
 
-func tokenCapabilitiesCommand() *command {
-	return &command{
-		name: "capabilities", synopsis: "Show a token's capabilities on a path",
-		usage: "[options] [TOKEN | ACCESSOR] PATH", min: 1, max: 2, output: formatted,
-		help: `
+func tokenCapabilitiesCommand() *Command {
+	return &Command{
+		Name: "capabilities", Synopsis: "Show a token's capabilities on a path",
+		Usage: "[options] [TOKEN | ACCESSOR] PATH", Min: 1, Max: 2, Output: Formatted,
+		Help: `
 Prints a token's capabilities on a path. If you pass only PATH, the command checks the token in use.
 
     $ {cmd} secret/data/app`,
-		setup: func(f *flag.FlagSet) action {
+		Setup: func(f *flag.FlagSet) Action {
 			var accessor bool
 			f.BoolVar(&accessor, "accessor", false, "Treat the first argument as a token accessor.")
-			return request(func(ctx context.Context, c *call, client *api.Client) error {
-				path := cleanPath(c.args[len(c.args)-1])
+			return Request(func(ctx context.Context, c *Call, client *api.Client) error {
+				path := CleanPath(c.Args[len(c.Args)-1])
 				var capabilities []string
 				var err error
 				switch {
-				case accessor && len(c.args) < 2:
-					return usagef("-accessor needs two arguments: the accessor, then the path")
+				case accessor && len(c.Args) < 2:
+					return Usagef("-accessor needs two arguments: the accessor, then the path")
 				case accessor:
-					capabilities, err = client.Sys().CapabilitiesAccessorWithContext(ctx, c.args[0], path)
-				case len(c.args) == 2:
-					capabilities, err = client.Sys().CapabilitiesWithContext(ctx, c.args[0], path)
+					capabilities, err = client.Sys().CapabilitiesAccessorWithContext(ctx, c.Args[0], path)
+				case len(c.Args) == 2:
+					capabilities, err = client.Sys().CapabilitiesWithContext(ctx, c.Args[0], path)
 				default:
 					capabilities, err = client.Sys().CapabilitiesSelfWithContext(ctx, path)
 				}
 				if err != nil {
-					return apiError("Error listing capabilities", err)
+					return APIError("Error listing capabilities", err)
 				}
 				if len(capabilities) == 0 {
-					return answerf("No capabilities found")
+					return Responsef("No capabilities found")
 				}
 				slices.Sort(capabilities)
-				return c.print(capabilities, func() string { return strings.Join(capabilities, ", ") })
-			}).action()
+				return c.Print(capabilities, func() string { return strings.Join(capabilities, ", ") })
+			}).Action()
 		},
 	}
 }

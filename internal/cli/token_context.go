@@ -6,20 +6,20 @@ import "fmt"
 type contextToken struct {
 	dir    contextDir
 	name   string
-	server contextServer // as it was when the command started
+	server ContextServer // as it was when the command started
 }
 
 // entry fails if the context no longer describes the server that this command uses.
-func (k contextToken) entry(file *contextFile) (savedContext, error) {
+func (k contextToken) entry(file *ContextFile) (SavedContext, error) {
 	saved := file.Contexts[k.name]
-	if saved.contextServer != k.server {
-		return savedContext{}, usagef("Context %q was changed or deleted while this command ran", k.name)
+	if saved.ContextServer != k.server {
+		return SavedContext{}, Usagef("Context %q was changed or deleted while this command ran", k.name)
 	}
 	return saved, nil
 }
 
-func (k contextToken) read() (string, error) {
-	file, err := k.dir.load()
+func (k contextToken) Read() (string, error) {
+	file, err := k.dir.Load()
 	if err != nil {
 		return "", err
 	}
@@ -28,8 +28,8 @@ func (k contextToken) read() (string, error) {
 	return saved.Token, err
 }
 
-func (k contextToken) write(token string) error {
-	return k.dir.update(func(file *contextFile) error {
+func (k contextToken) Write(token string) error {
+	return k.dir.Update(func(file *ContextFile) error {
 		saved, err := k.entry(file)
 		if err != nil {
 			return err
@@ -41,9 +41,9 @@ func (k contextToken) write(token string) error {
 	})
 }
 
-// erase keeps a different token, which a concurrent login saved.
-func (k contextToken) erase(token string) error {
-	return k.dir.update(func(file *contextFile) error {
+// Erase keeps a different token, which a concurrent login saved.
+func (k contextToken) Erase(token string) error {
+	return k.dir.Update(func(file *ContextFile) error {
 		if saved, found := file.Contexts[k.name]; found && saved.Token == token {
 			saved.Token = ""
 			file.Contexts[k.name] = saved
@@ -52,26 +52,26 @@ func (k contextToken) erase(token string) error {
 	})
 }
 
-// checkContextLogin runs before a login whose token is to be saved, so that no credential is sent in vain.
-func (c *call) checkContextLogin() error {
-	s, err := c.selectContext()
+// CheckContextLogin runs before a login whose token is to be saved, so that no credential is sent in vain.
+func (c *Call) CheckContextLogin() error {
+	s, err := c.SelectContext()
 	if err != nil {
 		return err
 	}
-	if s.withheld != "" {
-		return usagef("The token could not be saved, because %s. To only print a token, add -no-store", s.withheld)
+	if s.Withheld != "" {
+		return Usagef("The token could not be saved, because %s. To only print a token, add -no-store", s.Withheld)
 	}
 
-	if s.name != "" {
-		c.warnOfUnusedHelper()
+	if s.Name != "" {
+		c.WarnOfUnusedHelper()
 	}
 	return nil
 }
 
-func (c *call) warnOfUnusedHelper() {
+func (c *Call) WarnOfUnusedHelper() {
 	keeper, _ := c.defaultTokenKeeper() // a context works even if the helper's configuration is invalid
 	if _, isHelper := keeper.(tokenHelper); isHelper {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! Contexts do not use your token helper. They save tokens unencrypted in %s.",
-			c.contextDir().file()))
+		c.Warn(fmt.Sprintf("WARNING! Contexts do not use your token helper. They save tokens unencrypted in %s.",
+			c.ContextDir().file()))
 	}
 }

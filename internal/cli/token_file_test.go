@@ -8,18 +8,18 @@ import (
 
 func TestTokenFile(t *testing.T) {
 	home := t.TempDir()
-	file := tokenFileIn(home)
-	if token, err := file.read(); token != "" || err != nil {
+	file := TokenFileIn(home)
+	if token, err := file.Read(); token != "" || err != nil {
 		t.Fatalf("with no file: %q, %v", token, err)
 	}
 	path := filepath.Join(home, ".vault-token")
 	if err := os.WriteFile(path, []byte("old\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if token, err := file.read(); token != "old" || err != nil {
+	if token, err := file.Read(); token != "old" || err != nil {
 		t.Fatalf("read %q, %v", token, err)
 	}
-	if err := file.write("new"); err != nil {
+	if err := file.Write("new"); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(path)
@@ -33,7 +33,7 @@ func TestTokenFile(t *testing.T) {
 	if err != nil || len(entries) != 1 {
 		t.Errorf("%v, %v: want the token file alone", entries, err)
 	}
-	if err := tokenFileIn(filepath.Join(home, "none")).write("x"); err == nil {
+	if err := TokenFileIn(filepath.Join(home, "none")).Write("x"); err == nil {
 		t.Error("written into a folder that is not there")
 	}
 }

@@ -16,46 +16,46 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// tokenKeeper keeps the token between commands.
-type tokenKeeper interface {
-	read() (string, error) // "" if none is kept
-	write(token string) error
-	erase(token string) error // token is what read just returned
+// TokenKeeper keeps the token between commands.
+type TokenKeeper interface {
+	Read() (string, error) // "" if none is kept
+	Write(token string) error
+	Erase(token string) error // token is what read just returned
 }
 
-func (c *call) tokenKeeper() (tokenKeeper, error) {
-	s, err := c.selectContext()
+func (c *Call) TokenKeeper() (TokenKeeper, error) {
+	s, err := c.SelectContext()
 	switch {
 	case err != nil:
 		return nil, err
-	case s.withheld != "":
-		return nil, usagef("The saved token is not available, because %s", s.withheld)
-	case s.name != "":
-		return contextToken{c.contextDir(), s.name, s.saved.contextServer}, nil
+	case s.Withheld != "":
+		return nil, Usagef("The saved token is not available, because %s", s.Withheld)
+	case s.Name != "":
+		return contextToken{c.ContextDir(), s.Name, s.Saved.ContextServer}, nil
 	}
 	return c.defaultTokenKeeper()
 }
 
-func (c *call) savedToken() (tokenKeeper, string, error) {
-	keeper, err := c.tokenKeeper()
+func (c *Call) SavedToken() (TokenKeeper, string, error) {
+	keeper, err := c.TokenKeeper()
 	if err != nil {
 		return nil, "", err
 	}
 
-	defer c.statusLine.pause()() // a token helper may prompt
-	token, err := keeper.read()
+	defer c.StatusLine.pause()() // a token helper may prompt
+	token, err := keeper.Read()
 	return keeper, token, err
 }
 
 // defaultTokenKeeper is the helper that the configuration names, or else the token file.
-func (c *call) defaultTokenKeeper() (tokenKeeper, error) {
-	home, err := c.homeDir()
+func (c *Call) defaultTokenKeeper() (TokenKeeper, error) {
+	home, err := c.HomeDir()
 	if err != nil {
-		return nil, usagef("Error finding the token file: %w; set HOME, or VAULT_TOKEN", err)
+		return nil, Usagef("Error finding the token file: %w; set HOME, or VAULT_TOKEN", err)
 	}
 
 	path := filepath.Join(home, ".vault")
-	if other := c.env("VAULT_CONFIG_PATH"); other != "" {
+	if other := c.Env("VAULT_CONFIG_PATH"); other != "" {
 		path = other
 	}
 	helper, err := configuredHelper(path)
@@ -63,13 +63,13 @@ func (c *call) defaultTokenKeeper() (tokenKeeper, error) {
 		return nil, err
 	}
 	if helper == "" {
-		return tokenFileIn(home), nil
+		return TokenFileIn(home), nil
 	}
-	return tokenHelper{helper, c.options.address}, nil
+	return tokenHelper{helper, c.Options.Address}, nil
 }
 
-func (c *call) homeDir() (string, error) {
-	if home := c.env("HOME"); home != "" {
+func (c *Call) HomeDir() (string, error) {
+	if home := c.Env("HOME"); home != "" {
 		return home, nil
 	}
 	return os.UserHomeDir()
@@ -82,24 +82,24 @@ func configuredHelper(path string) (string, error) {
 		return "", nil
 	}
 	if err != nil {
-		return "", usagef("Error reading %s: %w", path, err)
+		return "", Usagef("Error reading %s: %w", path, err)
 	}
 	text, err := usertext.Decode(content)
 	if err != nil {
-		return "", usagef("Error reading %s: %w", path, err)
+		return "", Usagef("Error reading %s: %w", path, err)
 	}
 	var config map[string]any
 	if err := hcl.Decode(&config, usertext.Lines(text)); err != nil {
-		return "", usagef("Error reading %s: %w", path, err)
+		return "", Usagef("Error reading %s: %w", path, err)
 	}
 	helper, _ := config["token_helper"].(string)
 	delete(config, "token_helper")
 	if len(config) > 0 {
-		return "", usagef("Error reading %s: token_helper is the only supported setting, so remove %s", path, strings.Join(sortedKeys(config), ", "))
+		return "", Usagef("Error reading %s: token_helper is the only supported setting, so remove %s", path, strings.Join(SortedKeys(config), ", "))
 	}
 	if helper != "" && !filepath.IsAbs(helper) {
 		// What a relative path finds depends on where the user stands.
-		return "", usagef("Error reading %s: token_helper must be an absolute path, not %q", path, helper)
+		return "", Usagef("Error reading %s: token_helper must be an absolute path, not %q", path, helper)
 	}
 	return helper, nil
 }
@@ -123,20 +123,20 @@ func (h tokenHelper) run(verb, stdin string) (string, error) {
 	return out.String(), nil
 }
 
-func (h tokenHelper) read() (string, error) {
+func (h tokenHelper) Read() (string, error) {
 	token, err := h.run("get", "")
 	if err != nil {
-		return "", usagef("Error getting the token from the token helper: %w", err)
+		return "", Usagef("Error getting the token from the token helper: %w", err)
 	}
 	return strings.TrimSpace(token), nil
 }
 
-func (h tokenHelper) write(token string) error {
+func (h tokenHelper) Write(token string) error {
 	_, err := h.run("store", token)
 	return err
 }
 
-func (h tokenHelper) erase(string) error {
+func (h tokenHelper) Erase(string) error {
 	_, err := h.run("erase", "")
 	return err
 }

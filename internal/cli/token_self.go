@@ -35,19 +35,19 @@ func (t ownToken) user() string {
 }
 
 // selfClient ignores VAULT_WRAP_TTL, because a wrapped lookup would hide that a token is a root token.
-func selfClient(c *call) (*api.Client, error) {
-	if c.given("wrap-ttl") {
-		return nil, usagef("This command has no response to wrap: leave out -wrap-ttl")
+func selfClient(c *Call) (*api.Client, error) {
+	if c.Given("wrap-ttl") {
+		return nil, Usagef("This command has no response to wrap: leave out -wrap-ttl")
 	}
 
-	c.options.wrapTTL = ttl{}
-	return c.client()
+	c.Options.WrapTTL = TTL{}
+	return c.Client()
 }
 
 func lookupOwnToken(ctx context.Context, client *api.Client) (ownToken, error) {
 	var response struct{ Data ownToken }
 	err := withRootFallback(client, func(client *api.Client) error {
-		return requestJSON(ctx, client, http.MethodGet, "auth/token/lookup-self", nil, &response)
+		return RequestJSON(ctx, client, http.MethodGet, "auth/token/lookup-self", nil, &response)
 	})
 	return response.Data, err
 }
@@ -55,12 +55,12 @@ func lookupOwnToken(ctx context.Context, client *api.Client) (ownToken, error) {
 // withRootFallback repeats a refused request without the namespace. The server then uses the token's own, which may differ.
 func withRootFallback(client *api.Client, send func(*api.Client) error) error {
 	err := send(client)
-	if client.Namespace() == "" || !isStatus(err, http.StatusForbidden, http.StatusNotFound) {
+	if client.Namespace() == "" || !IsStatus(err, http.StatusForbidden, http.StatusNotFound) {
 		return err
 	}
 
 	rootErr := send(client.WithNamespace(""))
-	if isStatus(err, http.StatusForbidden) && isStatus(rootErr, http.StatusForbidden) {
+	if IsStatus(err, http.StatusForbidden) && IsStatus(rootErr, http.StatusForbidden) {
 		return err
 	}
 	return rootErr
@@ -68,5 +68,5 @@ func withRootFallback(client *api.Client, send func(*api.Client) error) error {
 
 // isTokenRejected distinguishes an unknown or expired token from one that lacks a permission.
 func isTokenRejected(err error) bool {
-	return isStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "invalid token")
+	return IsStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "invalid token")
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/strongroom/strongroom/engine/transit/keywrap"
 )
 
-func transitGroup() *command {
-	return &command{
-		name: "transit", synopsis: "Import keys into a transit engine",
-		help: "Imports your own keys into a transit engine. The keys are encrypted before they leave this machine.",
-		sub: []*command{
+func TransitGroup() *Command {
+	return &Command{
+		Name: "transit", Synopsis: "Import keys into a transit engine",
+		Help: "Imports your own keys into a transit engine. The keys are encrypted before they leave this machine.",
+		Sub: []*Command{
 			transitImportCommand("import", "import", "Import a key into transit", `
 Imports a new key at PATH, which is MOUNT/keys/NAME. KEY is a raw symmetric key or a PKCS #8 (DER) private key, in
 base64. @file reads the key from a file, and "-" reads it from stdin. The key is encrypted locally with the transit
@@ -35,56 +35,56 @@ PKCS #8 (DER) private key, in base64. @file reads the key from a file, and "-" r
 	}
 }
 
-func transitImportCommand(name, endpoint, synopsis, help string) *command {
-	return &command{
-		name: name, synopsis: synopsis, help: help,
-		usage: "[options] PATH KEY [K=V...]", min: 2, max: -1, output: plain,
-		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
+func transitImportCommand(name, endpoint, synopsis, help string) *Command {
+	return &Command{
+		Name: name, Synopsis: synopsis, Help: help,
+		Usage: "[options] PATH KEY [K=V...]", Min: 2, Max: -1, Output: Plain,
+		Setup: NoFlags(func(ctx context.Context, c *Call, client *api.Client) error {
 			return importKey(ctx, c, client, endpoint)
 		}),
 	}
 }
 
 // importKey wraps the key of the command line for the engine of its path, and sends it.
-func importKey(ctx context.Context, c *call, client *api.Client, endpoint string) error {
-	path := cleanPath(c.args[0])
+func importKey(ctx context.Context, c *Call, client *api.Client, endpoint string) error {
+	path := CleanPath(c.Args[0])
 	mount, name, ok := strings.Cut(path, "/keys/")
 	if !ok || name == "" || strings.Contains(name, "/") {
-		return usagef("PATH must be MOUNT/keys/NAME, such as transit/keys/app, not %q", path)
+		return Usagef("PATH must be MOUNT/keys/NAME, such as transit/keys/app, not %q", path)
 	}
-	data, err := c.data(2)
+	data, err := c.Data(2)
 	if err != nil {
 		return err
 	}
 	for _, field := range []string{"ciphertext", "hash_function"} {
 		if data[field] != nil {
-			return usagef("%s cannot be set: this command sets that parameter itself", field)
+			return Usagef("%s cannot be set: this command sets that parameter itself", field)
 		}
 	}
-	parser := kvParser{stdin: c.Stdin, prompt: valuePrompt(c), isSecret: func() bool { return false }} // base64 survives a conversion
-	encoded, err := parser.value("KEY", c.args[1])
+	parser := KVParser{Stdin: c.Stdin, Prompt: ValuePrompt(c), IsSecret: func() bool { return false }} // base64 survives a conversion
+	encoded, err := parser.Value("KEY", c.Args[1])
 	if err != nil {
-		return usagef("Failed to read KEY: %w", err)
+		return Usagef("Failed to read KEY: %w", err)
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))
 	if err != nil || len(key) == 0 {
-		return usagef("KEY must be a base64-encoded key; to read it from a file, use @FILE")
+		return Usagef("KEY must be a base64-encoded key; to read it from a file, use @FILE")
 	}
 	defer clear(key)
-	alsoNeeds(c, path+"/"+endpoint, "create", "update")
+	AlsoNeeds(c, path+"/"+endpoint, "create", "update")
 	to, err := wrappingKey(ctx, client, mount)
 	if err != nil {
-		return apiError("Error reading "+mount+"/wrapping_key", err)
+		return APIError("Error reading "+mount+"/wrapping_key", err)
 	}
 	box, err := keywrap.Seal(to, sha256.New, key)
 	if err != nil {
-		return usagef("Failed to wrap the key: %w", err)
+		return Usagef("Failed to wrap the key: %w", err)
 	}
 	data["ciphertext"], data["hash_function"] = base64.StdEncoding.EncodeToString(box), "SHA256"
 	if _, err := client.Logical().WriteWithContext(ctx, path+"/"+endpoint, data); err != nil {
-		return apiError("Error importing "+path, err)
+		return APIError("Error importing "+path, err)
 	}
-	c.success("Imported the key into: %s", path)
+	c.Success("Imported the key into: %s", path)
 	return nil
 }
 

@@ -40,16 +40,16 @@ func TestTransitImport(t *testing.T) {
 	for _, c := range []struct{ command, endpoint, key, stdin string }{
 		{"import", "import", encoded, ""}, {"import", "import", "@" + file, ""}, {"import-version", "import_version", "-", encoded},
 	} {
-		server := serve(t, map[string]answer{"GET my/transit/wrapping_key": ok(string(wrapping)), "PUT my/transit/keys/app/" + c.endpoint: noContent})
-		term := newTerminal(t, server)
-		term.stdin = c.stdin
-		got := term.run("transit", c.command, "my/transit/keys/app", c.key, "type=aes256-gcm96")
+		server := Serve(t, map[string]Response{"GET my/transit/wrapping_key": OK(string(wrapping)), "PUT my/transit/keys/app/" + c.endpoint: NoContent})
+		term := NewTerminal(t, server)
+		term.Stdin = c.stdin
+		got := term.Run("transit", c.command, "my/transit/keys/app", c.key, "type=aes256-gcm96")
 		const want = "Success! Imported the key into: my/transit/keys/app\n"
-		if got.code != 0 || got.stdout != want || got.stderr != "" {
+		if got.Code != 0 || got.Stdout != want || got.Stderr != "" {
 			t.Fatalf("%v: %+v", c, got)
 		}
 		var sent map[string]string
-		if err := json.Unmarshal([]byte(server.last().body), &sent); err != nil {
+		if err := json.Unmarshal([]byte(server.Last().Body), &sent); err != nil {
 			t.Fatal(err)
 		}
 		box, err := base64.StdEncoding.DecodeString(sent["ciphertext"])
@@ -75,8 +75,8 @@ func TestTransitImportErrors(t *testing.T) {
 		{[]string{"transit/keys/app", "AAAA"}, 2, "no transit engine is mounted at this path"},
 		{[]string{"transit/keys/app"}, 1, "An argument is missing"},
 	} {
-		got := newTerminal(t, serve(t, nil)).run(append([]string{"transit", "import"}, c.args...)...)
-		if got.code != c.code || !strings.Contains(got.stderr, c.want) || strings.Contains(got.stderr, "s3cret") {
+		got := NewTerminal(t, Serve(t, nil)).Run(append([]string{"transit", "import"}, c.args...)...)
+		if got.Code != c.code || !strings.Contains(got.Stderr, c.want) || strings.Contains(got.Stderr, "s3cret") {
 			t.Errorf("%q: %+v", c.args, got)
 		}
 	}

@@ -10,11 +10,11 @@ type refusedFlag struct {
 	set    bool
 }
 
-func refuseString(f *flag.FlagSet, name, reason string) {
+func RefuseString(f *flag.FlagSet, name, reason string) {
 	f.Var(&refusedFlag{reason: reason}, name, "")
 }
 
-func refuseBool(f *flag.FlagSet, name, reason string) {
+func RefuseBool(f *flag.FlagSet, name, reason string) {
 	f.Var(&refusedFlag{reason: reason, isBool: true}, name, "")
 }
 
@@ -25,7 +25,7 @@ func (r *refusedFlag) IsBoolFlag() bool { return r.isBool }
 func (r *refusedFlag) Set(text string) (err error) {
 	r.set = text != ""
 	if r.isBool {
-		r.set, err = parseBool(text)
+		r.set, err = ParseBool(text)
 	}
 	return err
 }
@@ -34,7 +34,7 @@ func (r *refusedFlag) Set(text string) (err error) {
 func checkRefused(flags *flag.FlagSet) (err error) {
 	flags.Visit(func(f *flag.Flag) {
 		if r, ok := f.Value.(*refusedFlag); ok && r.set {
-			err = usagef("Cannot use -%s: %s", f.Name, r.reason)
+			err = Usagef("Cannot use -%s: %s", f.Name, r.reason)
 		}
 	})
 	return err

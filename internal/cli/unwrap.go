@@ -7,30 +7,30 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-func unwrapCommand() *command {
-	return &command{
-		name: "unwrap", synopsis: "Unwrap a wrapped response",
-		usage: "[options] [TOKEN]", min: 0, max: 1, output: fielded,
-		help: `
+func UnwrapCommand() *Command {
+	return &Command{
+		Name: "unwrap", Synopsis: "Unwrap a wrapped response",
+		Usage: "[options] [TOKEN]", Min: 0, Max: 1, Output: Fielded,
+		Help: `
 Prints the response that a wrapping token contains. A wrapping token works only once. Without an argument, the
 command unwraps the token in use. If you pass the wrapping token as the argument, you need no other token:
 
     $ {program} kv get -wrap-ttl=5m -field=wrapping_token secret/app
     $ {cmd} hvs.CAES...`,
-		setup: func(*flag.FlagSet) action { return runUnwrap },
+		Setup: func(*flag.FlagSet) Action { return runUnwrap },
 	}
 }
 
-func runUnwrap(ctx context.Context, c *call) error {
+func runUnwrap(ctx context.Context, c *Call) error {
 	var client *api.Client
 	var err error
 	wrapping := ""
-	if len(c.args) == 1 {
+	if len(c.Args) == 1 {
 		// The wrapping token stands for itself: the token in use may have expired, or may not unwrap.
-		wrapping = c.args[0]
-		client, err = c.bareClient()
+		wrapping = c.Args[0]
+		client, err = c.BareClient()
 	} else {
-		client, err = c.client()
+		client, err = c.Client()
 	}
 	if err != nil {
 		return err
@@ -38,10 +38,10 @@ func runUnwrap(ctx context.Context, c *call) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // or VAULT_WRAP_TTL would wrap it again
 	secret, err := client.Logical().UnwrapWithContext(ctx, wrapping)
 	if err != nil {
-		return apiError("Error unwrapping", err)
+		return APIError("Error unwrapping", err)
 	}
 	if secret == nil {
-		return answerf("Could not find wrapped response")
+		return Responsef("Could not find wrapped response")
 	}
-	return c.printSecret(secret)
+	return c.PrintSecret(secret)
 }
