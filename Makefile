@@ -226,7 +226,7 @@ compare-capabilities:
 	@$(WITH_VAULT) go test -C test/quick/compare -tags $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'
 
 compare-developer:
-	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree)$$' ./test/quick/compare ./internal/cli
+	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree)$$' ./test/quick/compare ./internal/cli/commands/kv
 
 compare-agent:
 	@$(WITH_VAULT) go test -C test/quick/compare/agent -timeout 30m

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/cli/commands"
 	"github.com/strongroom/strongroom/internal/csi"
 	"github.com/strongroom/strongroom/internal/injector"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
@@ -30,7 +31,7 @@ func help(t *testing.T, command ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	none := func(string) (string, bool) { return "", false }
-	cli.Run(t.Context(), slices.Concat([]string{"vault"}, command, []string{"-h"}), cli.IO{Stdin: &out, Stdout: &out, Stderr: &out, LookupEnv: none}, cli.Commands(cli.Build{}), map[string]cli.Program{
+	cli.Run(t.Context(), slices.Concat([]string{"vault"}, command, []string{"-h"}), cli.IO{Stdin: &out, Stdout: &out, Stderr: &out, LookupEnv: none}, commands.Table(cli.Build{}), map[string]cli.Program{
 		"injector": func(ctx context.Context, args []string) int { return injector.Main(ctx, args, none, &out, &out) },
 		"agent":    func(ctx context.Context, args []string) int { return agent.Main(ctx, args, &out, &out) },
 		"proxy":    func(ctx context.Context, args []string) int { return agent.Proxy(ctx, args, &out, &out) },

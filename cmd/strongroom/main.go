@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/pkill"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/cli/commands"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server"
@@ -52,7 +53,7 @@ func main() {
 	process := cli.ProcessIO()
 	process.UnwrapOldSeal, process.UnwrapUnsealKey = sealconfig.UnwrapOldSeal, sealconfig.UnwrapUnsealKey
 	process.DryRunTakeover = diagnose.DryRunTakeover
-	os.Exit(cli.Run(ctx, os.Args, process, cli.Commands(build), programs))
+	os.Exit(cli.Run(ctx, os.Args, process, commands.Table(build), programs))
 }
 
 // surviveClosedLog keeps a daemon running when the reader of its output exits. Its writes then fail, so an audit device on stdout fails closed.

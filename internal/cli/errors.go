@@ -10,8 +10,6 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/internal/cli/mirror"
 )
 
 // Exit codes. `status` and `operator init -status` give 2 a meaning of their own.
@@ -82,7 +80,7 @@ func Report(sys IO, err error) int {
 // Hint says what to do about the errors that everybody meets on the first day.
 func Hint(err error) string {
 	address, ca := "-address or VAULT_ADDR", "-ca-cert or VAULT_CACERT"
-	if _, isOldServer := errors.AsType[mirror.OldServerError](err); isOldServer {
+	if _, isOldServer := errors.AsType[OldServerError](err); isOldServer {
 		address, ca = "-from", "-from-ca-cert or VAULT_FROM_CACERT"
 	}
 
@@ -130,3 +128,10 @@ func diffExitCode(code int) int {
 	}
 	return 2
 }
+
+// An OldServerError means that the old server of an import cannot be used at all, for example because of its address, TLS or the token.
+type OldServerError struct{ Err error }
+
+func (e OldServerError) Error() string { return e.Err.Error() }
+
+func (e OldServerError) Unwrap() error { return e.Err }

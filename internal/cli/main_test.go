@@ -1,5 +1,9 @@
 package cli
 
-import "testing"
+import (
+	"testing"
 
-func TestMain(m *testing.M) { Main(m, Commands) }
+	"github.com/strongroom/strongroom/test/helpers/testenv"
+)
+
+func TestMain(m *testing.M) { testenv.Main(m) }

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/cli/mirror"
+	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
 	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/mirror"
+	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
 )
 
 // Names that a path would change stay apart, keep their spelling, and are deleted with their originals.

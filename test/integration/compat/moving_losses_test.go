@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/cli/mirror"
+	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
 )
 
 // limitedMirror is one process that syncs repeatedly, with tokens that the test can restrict.

@@ -63,7 +63,7 @@ var unrecordedPhrases = []struct{ text, client, file string }{
 	{"Invalid path for a versioned K/V secrets engine", "Ansible's Vault modules, which then ask for the data/ path", "engine/kv/v2.go"},
 	{"keys haven't been configured yet", terraform, "engine/ssh/ca.go"},
 	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/ca.go"},
-	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
+	{"Recovery Key", initShell, "internal/cli/commands/operator/init.go"},
 	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
 	{"preflight capability check returned 403", "none that we know. People search for these words", "internal/request/sys/ui.go"},
 	{"invalid mount accessor", hvacTests, "internal/request/identityapi/identity.go"},

@@ -1,0 +1,97 @@
+package backup
+
+import (
+	"flag"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/test/helpers/clitest"
+)
+
+func TestRecoverMatchesTheServersErrorPrefix(t *testing.T) {
+	if nothingToRecover != engine.NothingToRecover {
+		t.Errorf("the server sends %q, but released clients match %q", engine.NothingToRecover, nothingToRecover)
+	}
+}
+
+// A server that ignores recover_snapshot_id would replace the secret with the request's body.
+func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("%s %s was sent", r.Method, r.URL)
+		}
+		w.Write([]byte(`{"data":{"path":"kv/"}}`))
+	}))
+	defer server.Close()
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := recoverOptions{snapshotID: "id", dryRun: true}
+	c := &cli.Call{Screen: cli.Screen{Options: &cli.Options{Format: "table"}}, Args: []string{"kv/a"}, Flags: new(flag.FlagSet)}
+	c.Stdout = io.Discard
+	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "Upgrade every node of the cluster") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestRecoverSaysWhenValuesWereNotCompared(t *testing.T) {
+	const warning = "The values were not compared, because your token cannot read the path."
+	answers := map[string]clitest.Response{
+		"GET sys/internal/ui/mounts/kv/a":               clitest.OK(`{"data":{"path":"kv/","type":"kv"}}`),
+		"GET sys/internal/ui/mounts?read_snapshot_id=x": {Status: 400, Body: `{"errors":["no snapshots here"]}`},
+		"GET kv/a?list=true&read_snapshot_id=x":         clitest.OK(`{"data":{"keys":["b"]}}`),
+		"PUT kv/a?recover_snapshot_id=x":                clitest.OK(`{"data":{"outcome":"updated","not_compared":true}}`),
+		"PUT kv/a/b?recover_snapshot_id=x":              clitest.OK(`{"data":{"outcome":"updated","not_compared":true}}`),
+	}
+	clitest.RunGolden(t, []clitest.GoldenCase{
+		{
+			Name: "one path", Args: []string{"recover", "-snapshot-id=x", "-dry-run", "kv/a"}, Responses: answers,
+			Stdout: "Dry run: kv/a would be updated\n", Stderr: "WARNING! The server says:\n\n  * " + warning + "\n\n",
+		},
+		{
+			Name: "a folder", Args: []string{"recover", "-snapshot-id=x", "-recursive", "-overwrite", "kv/a"}, Responses: answers,
+			Stdout: "updated  kv/a/b  " + warning + "\n0 created, 1 updated, 0 unchanged\n",
+		},
+	})
+}
+
+// A search checks older snapshots after it has recovered paths, so these steps cannot know that nothing was recovered.
+func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer server.Close()
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, c := recoverOptions{snapshotID: "id"}, &cli.Call{Screen: cli.Screen{Options: &cli.Options{}}, Flags: new(flag.FlagSet)}
+	_, listErr := o.listBelow(t.Context(), c, client, cli.KVTarget{Key: "kv"}, "")
+	for _, err := range []error{listErr, o.checkServer(t.Context(), c, client)} {
+		if err == nil || strings.Contains(err.Error(), "nothing was") {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestRecoverOfAFolderAdvisesRecursive(t *testing.T) {
+	missing := clitest.Response{Status: 400, Body: `{"errors":["` + nothingToRecover + `no value"]}`}
+	term := clitest.NewTerminal(t, clitest.Serve(t, map[string]clitest.Response{
+		"GET sys/internal/ui/mounts?read_snapshot_id=x": {Status: 400, Body: `{"errors":["no snapshots here"]}`},
+		"GET kv/team?list=true&read_snapshot_id=x":      clitest.OK(`{"data":{"keys":["b"]}}`),
+		"GET kv/unlisted": {Status: 403, Body: `{"errors":["permission denied"]}`},
+
+		"PUT kv/team": missing, "PUT kv/unlisted": missing, "PUT kv/typo": missing,
+	}))
+	for path, want := range map[string]bool{"kv/team": true, "kv/team/": true, "kv/unlisted": true, "kv/typo": false} {
+		if got := term.Run("recover", "-snapshot-id=x", path); strings.Contains(got.Stderr, "add -recursive") != want {
+			t.Errorf("%s: %+v", path, got)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package kv
+
+import (
+	"context"
+	"flag"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
+)
+
+func versionsFlag(f *flag.FlagSet, texts *cli.List, usage string) {
+	f.Var(texts, "versions", usage+" Separate them with commas.")
+}
+
+func kvDeleteCommand() *cli.Command {
+	return &cli.Command{
+		Name: "delete", Synopsis: "Delete a secret, or some of its versions",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
+		Help: `
+Deletes a secret. In KV version 2, the command deletes the current version, or the versions in -versions.
+"{program} kv undelete" restores deleted versions.
+
+    $ {cmd} -mount=secret -versions=3,4 app`,
+		Setup: func(f *flag.FlagSet) cli.Action {
+			var mount string
+			var texts cli.List
+			cli.MountFlag(f, &mount)
+			versionsFlag(f, &texts, "Versions to delete. KV version 2 only.")
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+				numbers, err := versions(texts)
+				if err != nil {
+					return err
+				}
+				path := target.Path("data")
+				var secret *api.Secret
+				if len(numbers) > 0 {
+					if err := target.RequireV2("Deleting versions"); err != nil {
+						return err
+					}
+					secret, err = client.Logical().WriteWithContext(ctx, target.Path("delete"), map[string]any{"versions": numbers})
+				} else {
+					secret, err = client.Logical().DeleteWithContext(ctx, path)
+				}
+				if err != nil {
+					return cli.APIError("Error deleting "+c.ErrName(path), err)
+				}
+				return cli.PrintDeleted(c, secret, path)
+			}).on(&mount)
+		},
+	}
+}
+
+func kvUndeleteCommand() *cli.Command {
+	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to restore.", `
+Restores deleted versions of a secret. Destroyed versions cannot be restored. KV version 2 only.
+
+    $ {cmd} -mount=secret -versions=3 app`)
+}
+
+func kvDestroyCommand() *cli.Command {
+	return versionsCommand("destroy", "Permanently erase versions", "Destroy", "Versions to destroy.", `
+Permanently erases versions of a secret. "{program} kv undelete" cannot restore them. KV version 2 only.
+
+    $ {cmd} -mount=secret -versions=11 app`)
+}
+
+// versionsCommand is a command that posts version numbers to the section of its own name.
+func versionsCommand(name, synopsis, what, usage, help string) *cli.Command {
+	return &cli.Command{
+		Name: name, Synopsis: synopsis, Help: help,
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Formatted,
+		Setup: func(f *flag.FlagSet) cli.Action {
+			var mount string
+			var texts cli.List
+			cli.MountFlag(f, &mount)
+			versionsFlag(f, &texts, usage)
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+				numbers, err := versions(texts)
+				if err != nil {
+					return err
+				}
+				if len(numbers) == 0 {
+					return cli.Usagef("Name the versions to %s, such as -versions=1,2. To list the versions, run \"vault kv metadata get\".", name)
+				}
+				if err := target.RequireV2(what); err != nil {
+					return err
+				}
+				path := target.Path(name)
+				secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"versions": numbers})
+				if err != nil {
+					return cli.APIError("Error writing data to "+c.ErrName(path), err)
+				}
+				return cli.PrintWritten(c, secret, path)
+			}).on(&mount)
+		},
+	}
+}

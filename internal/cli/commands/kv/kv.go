@@ -1,0 +1,243 @@
+package kv
+
+import (
+	"context"
+	"flag"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
+)
+
+func Group() *cli.Command {
+	return &cli.Command{
+		Name: "kv", Synopsis: "Store and read key/value secrets",
+		Help: `
+Stores secrets as keys and values. KV version 2 also keeps old versions. To identify a secret, pass -mount and the
+secret's path within the mount. Alternatively, pass one path that starts with the mount:
+
+    $ {program} kv put -mount=secret app password=s3cret
+    $ {program} kv get secret/app`,
+		Sub: []*cli.Command{
+			kvCopyCommand(), kvDeleteCommand(), kvDestroyCommand(), kvDiffCommand(), kvEditCommand(),
+			kvEnableVersioningCommand(), kvGetCommand(), kvListCommand(), kvMetadataGroup(), kvMoveCommand(),
+			kvPatchCommand(), kvPutCommand(), kvRollbackCommand(), kvStaleCommand(), kvUndeleteCommand(),
+		},
+	}
+}
+
+// kvSection is one titled table of a KV secret.
+type kvSection struct {
+	title string
+	data  map[string]any
+}
+
+// kvText lays out the path and sections of a secret, each under a centred heading.
+func kvText(c *cli.Call, pathTitle, path string, sections ...kvSection) string {
+	var parts []string
+	if path != "" {
+		path = c.OutName(path)
+		parts = append(parts, heading(pathTitle, len(path))+"\n"+path)
+	}
+
+	for _, section := range sections {
+		width := len("Key")
+		for key := range section.data {
+			width = max(width, len([]rune(c.OutName(key))))
+		}
+		parts = append(parts, heading(section.title, width+len("    Value"))+"\n"+rawTable(c, section.data))
+	}
+	return strings.Join(parts, "\n\n")
+}
+
+// rawTable is mapTable without readable durations: what a person stored is shown as it is.
+func rawTable(c *cli.Call, data map[string]any) string {
+	rows := make([]string, 0, len(data))
+	for _, key := range cli.SortedKeys(data) {
+		rows = append(rows, cli.Row(c.OutName(key), data[key]))
+	}
+	return cli.KeyValue(rows...)
+}
+
+// versions reads the -versions flag.
+func versions(texts cli.List) ([]int, error) {
+	numbers := make([]int, 0, len(texts))
+	for _, text := range texts {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 {
+			return nil, cli.Usagef("Invalid version %q: a version is an integer, starting at 1", text)
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers, nil
+}
+
+// kvRequest is the body of a command that works on one secret.
+type kvRequest func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error
+
+// on resolves the first argument and hands it to the body.
+func (r kvRequest) on(mount *string) cli.Action {
+	return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
+		target, err := cli.ResolveKV(ctx, c, client, *mount, c.Args[0])
+		if err != nil {
+			return err
+		}
+		if target.Key == "" {
+			return adviseOnFolder(ctx, c, client, target, cli.Usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.Mount))
+		}
+		return r(ctx, c, client, target)
+	}).Action()
+}
+
+func kvEnableVersioningCommand() *cli.Command {
+	return &cli.Command{
+		Name: "enable-versioning", Synopsis: "Upgrade an engine to version 2", Activity: "Upgrading the engine",
+		Usage: "[options] MOUNT", Min: 1, Max: 1, Output: cli.Formatted,
+		Help: "Upgrades a KV engine from version 1 to version 2, which keeps old versions of secrets. This cannot be undone.",
+		Setup: cli.NoFlags(func(ctx context.Context, c *cli.Call, client *api.Client) error {
+			path := cli.MountPath(c.Args[0])
+			change := api.TuneMountConfigInput{Options: &map[string]string{"version": "2"}}
+			if err := client.Sys().TuneMountAllowNilWithContext(ctx, cli.CleanPath(path), change); err != nil {
+				return cli.APIError("Error tuning secrets engine "+c.ErrName(path), err)
+			}
+			c.Printf("Success! Tuned the secrets engine at: %s", c.OutName(path))
+			return nil
+		}),
+	}
+}
+
+func kvListCommand() *cli.Command {
+	return &cli.Command{
+		Name: "list", Synopsis: "List the secrets in a folder",
+		Usage: "[options] PATH", Max: 1, Output: cli.Formatted,
+		Help: `
+Lists the keys below a path. A key that ends in a slash is a folder. Values are not shown.
+
+    $ {cmd} -mount=secret apps/
+    $ {cmd} -recursive secret/`,
+		Setup: func(f *flag.FlagSet) cli.Action {
+			var mount string
+			var p cli.Page
+			cli.MountFlag(f, &mount)
+			p.Declare(f)
+			recursive := f.Bool("recursive", false, "List the secrets in all subfolders too. The token needs only the list capability. "+
+				"Folders that it cannot list are reported, and the exit code is then 2.")
+			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
+				arg := ""
+				if len(c.Args) > 0 {
+					arg = c.Args[0]
+				} else if mount == "" {
+					return cli.Usagef("Name a path to list, such as secret/, or pass -mount")
+				}
+				if *recursive {
+					return listKVTree(ctx, c, client, mount, arg, p)
+				}
+				target, err := cli.ResolveKV(ctx, c, client, mount, arg)
+				if err != nil {
+					return err
+				}
+				path := target.Path("metadata")
+				secret, err := p.List(ctx, c, client, path)
+				if err != nil {
+					return cli.APIError("Error listing "+c.ErrName(path), err)
+				}
+				return c.PrintKeys(secret, path)
+			}).Action()
+		},
+	}
+}
+
+func kvGetCommand() *cli.Command {
+	return &cli.Command{
+		Name: "get", Synopsis: "Print a secret",
+		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.EnvFormatted,
+		Help: `
+Prints a secret. Use -field to print only one value, and -version to print an older version.
+
+    $ {cmd} -mount=secret app
+    $ {cmd} -mount=secret -field=password app
+
+-format=env prints a .env file, which sh, bash and zsh can source without running a command. It can set variables
+such as PATH. In zsh, names such as USERNAME, GID, path and status are special: use "vault run" for those keys.
+
+Values that are not strings are printed as JSON. If a key cannot be a shell variable, the command fails and prints
+nothing to stdout. Check the exit code before you use the output:
+
+    $ (umask 077; {cmd} -format=env secret/app > .env.new) && mv .env.new .env
+    $ vars=$({cmd} -format=env secret/app) && eval "$vars"`,
+		Setup: func(f *flag.FlagSet) cli.Action {
+			var mount string
+			var version int
+			var snapshot cli.SnapshotID
+			cli.MountFlag(f, &mount)
+			snapshot.RegisterFlags(f)
+			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+				if err := checkEnvFlags(c, target, version); err != nil {
+					return err
+				}
+
+				path := target.Path("data")
+				var query map[string][]string
+				if target.V2 && version > 0 {
+					query = map[string][]string{"version": {strconv.Itoa(version)}}
+				}
+				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.AddTo(query, c, path))
+				if err != nil {
+					return cli.APIError("Error reading "+c.ErrName(path), err)
+				}
+				if secret == nil {
+					return adviseOnFolder(ctx, c, client, target, cli.Responsef("No value found at %s", c.ErrName(path)))
+				}
+				return printKVSecret(c, secret, target)
+			}).on(&mount)
+		},
+	}
+}
+
+// printKVSecret prints the answer to kv get.
+func printKVSecret(c *cli.Call, secret *api.Secret, target cli.KVTarget) error {
+	if secret.WrapInfo != nil {
+		return c.PrintSecret(secret)
+	}
+	data, path := secret.Data, ""
+	if target.V2 {
+		data, _ = secret.Data["data"].(map[string]any)
+		path = target.Path("data")
+	}
+	if c.Options.Format == "env" {
+		return printEnv(c, data, target.Path("data"))
+	}
+	if c.Options.Field != "" {
+		if target.V2 && data == nil {
+			return cli.Responsef("No data found at %s", c.ErrName(path))
+		}
+		return c.PrintField(&api.Secret{Data: data}, c.Options.Field)
+	}
+	c.Warnings(secret.Warnings)
+	return c.Print(secret, func() string {
+		var sections []kvSection
+		if metadata, ok := secret.Data["metadata"].(map[string]any); target.V2 && ok {
+			sections = append(sections, kvSection{"Metadata", metadata})
+		}
+		if data != nil { // a deleted version has metadata only
+			sections = append(sections, kvSection{"Data", data})
+		}
+		return kvText(c, "Secret Path", path, sections...)
+	})
+}
+
+// notAllowed are the answers of a server, or of a policy, that does not take PATCH.
+func notAllowed(err error) bool {
+	return cli.IsStatus(err, http.StatusForbidden, http.StatusMethodNotAllowed)
+}
+
+// heading centres title over width columns, as Vault does over the parts of a KV secret.
+func heading(title string, width int) string {
+	pad := max(1, (width-len(title)-2+1)/2)
+	rule := strings.Repeat("=", pad)
+	return rule + " " + title + " " + rule
+}

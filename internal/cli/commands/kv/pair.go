@@ -1,0 +1,98 @@
+package kv
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
+)
+
+// kvPair has the two arguments of kv cp, mv and diff.
+type kvPair struct {
+	mount     string
+	recursive bool
+
+	call           *cli.Call
+	client         *kvClient
+	source, target kvLocation
+}
+
+func (p *kvPair) declare(f *flag.FlagSet) {
+	f.StringVar(&p.mount, "mount", "", "`Path` where the engine is mounted. Both arguments are then paths within that mount.")
+	f.BoolVar(&p.recursive, "recursive", false, "Treat both arguments as folders, and include all secrets below them.")
+}
+
+// resolve locates both arguments.
+func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) error {
+	if slices.Contains(c.Args, "") { // with -mount, an unset variable would select the whole engine
+		return cli.Usagef("A path is empty: name a secret or folder, such as secret/app")
+	}
+	if late := cli.LateFlags(c.Flags, c.Args); len(late) > 0 {
+		return cli.Usagef("%s is a flag: put it before the two paths", late[0])
+	}
+
+	var err error
+	p.call = c
+	if p.client, err = newKVClient(c, client); err != nil {
+		return err
+	}
+	if p.source, err = p.client.locate(ctx, p.mount, c.Args[0]); err != nil {
+		return err
+	}
+	if p.target, err = p.client.locate(ctx, p.mount, c.Args[1]); err != nil {
+		return err
+	}
+	if p.recursive {
+		return nil
+	}
+
+	if namesFolder(c.Args[0], p.source) {
+		return cli.Usagef("%s is a folder: add -recursive", cli.VisibleName(c.Args[0]))
+	}
+	if namesFolder(c.Args[1], p.target) {
+		p.target = p.target.child(path.Base(p.source.key))
+	}
+	return nil
+}
+
+func namesFolder(arg string, l kvLocation) bool { return l.key == "" || strings.HasSuffix(arg, "/") }
+
+// listArgument lists the folder that arg names, and warns if the user may also have meant a secret of that name.
+func (p *kvPair) listArgument(ctx context.Context, arg string, folder kvLocation) (kvTree, error) {
+	tree, err := p.client.walk(ctx, folder, nil)
+	if err != nil {
+		return kvTree{}, err
+	}
+	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
+		return kvTree{}, cli.Responsef("No secrets found below %s: it does not exist, or was already moved. "+
+			"For a single secret, leave out -recursive", folder)
+	}
+
+	if !namesFolder(arg, folder) {
+		secret, _ := p.client.read(ctx, folder) // a policy for the folder need not cover this path
+		if secret.exists() {
+			p.call.Warn(fmt.Sprintf("WARNING! %s is also a secret. -recursive includes only the secrets below it.", folder))
+		}
+	}
+	return tree, nil
+}
+
+// readArgument reads a secret. It must exist if the user named it, but not if it is part of a folder.
+func (p *kvPair) readArgument(ctx context.Context, l kvLocation) (kvSecret, error) {
+	secret, err := p.client.read(ctx, l)
+	switch {
+	case err != nil:
+		return kvSecret{}, err
+	case secret.exists(), p.recursive:
+		return secret, nil
+	case secret.version > 0:
+		return kvSecret{}, cli.Responsef("No value found at %s: its current version was deleted or moved", l)
+	}
+	return kvSecret{}, cli.Responsef("No value found at %s: it does not exist, or was already moved. For a folder, add -recursive", l)
+}

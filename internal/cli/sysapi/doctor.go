@@ -1,0 +1,190 @@
+package sysapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/health"
+)
+
+// DoctorExitError returns the exit code for a report's status.
+func DoctorExitError(report doctor.Report) error {
+	switch report.Status {
+	case doctor.OK, doctor.Development:
+		return nil
+	case doctor.Critical:
+		return cli.Silent(1)
+	case doctor.Warning, doctor.Trial: // a script must notice a production server that runs as a trial
+		return cli.Silent(2)
+	}
+	return cli.Silent(3)
+}
+
+// FetchReport returns the server's report, or else one that says why there is none.
+func FetchReport(ctx context.Context, client *api.Client) (doctor.Report, error) {
+	var resp struct{ Data doctor.Report }
+	var header http.Header
+	recording := client.WithResponseCallbacks(func(r *api.Response) { header = r.Header })
+	err := cli.RequestJSON(ctx, recording, http.MethodGet, "sys/doctor", nil, &resp)
+	if cli.IsInterceptedRequest(err) {
+		return resp.Data, err
+	}
+	if err == nil {
+		if resp.Data.Status != "" {
+			return resp.Data, nil
+		}
+		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")
+	}
+
+	advice := strings.Replace(cli.Hint(err), "\n\n", ". ", 1)
+	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + advice)}
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
+		describeRefusal(ctx, client, refused, header, &o)
+	}
+	return o.Report(time.Now()), nil
+}
+
+func describeRefusal(ctx context.Context, client *api.Client, refused *api.ResponseError, header http.Header, o *doctor.Outage) {
+	text := strings.Join(refused.Errors, "; ")
+	switch refused.StatusCode {
+	case http.StatusForbidden:
+		o.Denied = true
+		if status, err := FetchStatus(ctx, client); err == nil && status.Fault.HasKind(health.ClockWrong) { // that may be the cause
+			o.Faults = []health.Fault{*status.Fault}
+		}
+		return
+	case http.StatusNotFound:
+		o.Err = errors.New("this node or the active node has no sys/doctor, so upgrade both")
+		return
+	}
+
+	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
+	outage, isTyped := health.OutageIn(header)
+	o.Outage = outage
+	if !isTyped {
+		o.Outage = parseEarlierOutage(text, nil)
+	}
+
+	status, err := FetchStatus(ctx, client)
+	if err != nil {
+		return
+	}
+
+	if !isTyped {
+		o.Outage = parseEarlierOutage(text, status.Warnings)
+	}
+	if !isTyped && status.Fault != nil {
+		o.Faults = []health.Fault{*status.Fault}
+	}
+	if status.Sealed { // the reverse proves nothing: behind a load balancer, the status may come from another node
+		o.Reason = health.Sealed
+	}
+
+	o.Uninitialized = !status.Initialized
+	if status.Restore != nil && status.Restore.State == restoreWaiting {
+		o.RestoreWait = strings.Join(status.Warnings, " ")
+	}
+	o.Removed = status.RemovedFromCluster != nil && *status.RemovedFromCluster
+	o.Keys = doctor.Keys{
+		Shares:       status.N,
+		Threshold:    status.T,
+		Auto:         status.RecoverySeal,
+		SharesUnseal: status.SharesUnseal != nil && *status.SharesUnseal,
+	}
+	for _, s := range status.Seals {
+		if s.UnhealthySince != "" {
+			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})
+		}
+	}
+}
+
+// parseEarlierOutage reads the error and the warnings of c61b628d and earlier releases, which send no typed facts.
+func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
+	switch {
+	case strings.Contains(text, "Vault is sealed"):
+		o.Reason = health.Sealed
+	case strings.Contains(text, "active cluster node not found"):
+		o.Reason = health.NoActiveNode
+	case strings.Contains(text, "no audit device could record"):
+		o.Reason = health.NotAudited
+	}
+
+	sentences := slices.Concat(warnings, strings.Split(text, ". "))
+	for phrase, kind := range map[string]health.Kind{
+		"disk is full":                  health.DiskFull,
+		"a data file is damaged":        health.DataDamaged,
+		"the leader's data was refused": health.LeaderRefused,
+	} {
+		if i := slices.IndexFunc(sentences, func(s string) bool { return strings.Contains(s, phrase) }); i >= 0 {
+			o.Faults = append(o.Faults, health.Fault{Kind: kind, Message: sentences[i]})
+		}
+	}
+	return o
+}
+
+// FormatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
+func FormatReport(r doctor.Report) string {
+	const indent = "          "
+	lines := []string{r.Summary, ""}
+	if r.Restore != "" {
+		lines = []string{r.Summary, r.Restore, ""}
+	}
+	printed := map[string]bool{"vault operator doctor": true} // do not suggest the command that is running
+
+	for _, c := range r.Checks {
+		heading := fmt.Sprintf("%-10s%s", c.Status, c.Question)
+		if len(c.Causes) > 0 {
+			heading += " (see " + strings.Join(c.Causes, ", ") + ")"
+		}
+		lines = append(lines, heading)
+		if c.Summary != "" {
+			lines = append(lines, indent+c.Summary)
+		}
+
+		for _, f := range c.Findings {
+			if f.Message == doctor.NeedsReport {
+				continue
+			}
+
+			lines = append(lines, indent+formatFinding(f, c.Status))
+			if !printed[f.Fix] {
+				for command := range strings.SplitSeq(f.Fix, "\n") {
+					lines = append(lines, indent+"    "+command)
+				}
+			}
+			printed[f.Fix] = true
+		}
+
+		for _, f := range c.Accepted {
+			f.Severity = doctor.Accepted
+			lines = append(lines, indent+formatFinding(f, c.Status))
+		}
+	}
+
+	if r.Status == doctor.Warning {
+		lines = append(lines, "",
+			"To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
+	}
+
+	for i, line := range lines {
+		lines[i] = cli.Printable(line)
+	}
+	return strings.TrimSpace(strings.Join(lines, "\n"))
+}
+
+func formatFinding(f doctor.Finding, checkStatus doctor.Status) string {
+	text := fmt.Sprintf("%s [%s]", f.Message, f.Code)
+	if f.Severity == checkStatus {
+		return text
+	}
+	return fmt.Sprintf("(%s) %s", f.Severity, text)
+}
