@@ -181,7 +181,7 @@ func known(ctx context.Context, client *api.Client, command, last string) []stri
 			if err != nil {
 				return nil
 			}
-			path = target.Path("metadata")
+			path = target.APIPath("metadata")
 		}
 		secret, err := client.Logical().ListWithContext(ctx, path)
 		if err != nil || secret == nil {

@@ -13,37 +13,66 @@ func MountFlag(f *flag.FlagSet, mount *string) {
 		"Without this flag, the argument is the mount path followed by the secret's path.")
 }
 
-// KVTarget is a secret, or a folder of them, in a KV engine.
-type KVTarget struct {
-	Mount string // with a slash at the end; empty if the server did not tell
-	Key   string
-	V2    bool
+// KVPath is a secret or folder in a KV engine.
+type KVPath struct {
+	Mount    string // ends with a slash; empty if the server did not name it
+	Accessor string // identifies the mount, however its namespace is spelled
+	Key      string
+	V2       bool
 }
 
-// Path is where the API has a section of the target. Version 1 has no sections.
-func (t KVTarget) Path(section string) string {
-	if !t.V2 {
-		return CleanPath(t.Mount + t.Key)
+// Name returns the path as users type it.
+func (p KVPath) Name() string { return p.Mount + p.Key }
+
+// String returns the name in a form that is safe for a terminal.
+func (p KVPath) String() string { return VisibleName(p.Name()) }
+
+// APIPath returns the path of a section, such as "data", without a final slash. Version 1 has no sections.
+func (p KVPath) APIPath(section string) string {
+	if p.V2 {
+		p.Mount += section + "/"
 	}
-	return CleanPath(t.Mount + section + "/" + t.Key)
+	return strings.TrimSuffix(p.Name(), "/")
+}
+
+// Child returns the path of a relative name. The empty name is p itself.
+func (p KVPath) Child(name string) KVPath {
+	if p.Key != "" && name != "" {
+		p.Key += "/"
+	}
+	p.Key += name
+	return p
+}
+
+func (p KVPath) Equals(other KVPath) bool {
+	return p.Accessor == other.Accessor && p.Key == other.Key
+}
+
+func (p KVPath) Contains(other KVPath) bool {
+	isBelow := p.Key == "" || strings.HasPrefix(other.Key, p.Key+"/")
+	return p.Accessor == other.Accessor && isBelow
 }
 
 // RequireV2 refuses what only version 2 can do.
-func (t KVTarget) RequireV2(what string) error {
-	if t.V2 {
+func (p KVPath) RequireV2(what string) error {
+	if p.V2 {
 		return nil
 	}
 	return Usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %s\"",
-		what, CleanPath(t.Mount), ShellWord(exactSpelling(CleanPath(t.Mount))))
+		what, CleanPath(p.Mount), ShellWord(exactSpelling(CleanPath(p.Mount))))
 }
 
-func (t KVTarget) Child(name string) KVTarget {
-	t.Key = strings.TrimPrefix(t.Key+"/"+name, "/")
-	return t
+// MountOf returns the root of the mount that a response of sys/internal/ui/mounts/ describes.
+func MountOf(data map[string]any) KVPath {
+	options, _ := data["options"].(map[string]any)
+	root := KVPath{V2: options["version"] == "2"}
+	root.Mount, _ = data["path"].(string)
+	root.Accessor, _ = data["accessor"].(string)
+	return root
 }
 
 // ResolveKV asks the server which engine the argument lies in, and splits it there.
-func ResolveKV(ctx context.Context, c *Call, client *api.Client, mount, arg string) (KVTarget, error) {
+func ResolveKV(ctx context.Context, c *Call, client *api.Client, mount, arg string) (KVPath, error) {
 	full := CleanPath(arg)
 	ask := full
 	if mount != "" {
@@ -51,20 +80,16 @@ func ResolveKV(ctx context.Context, c *Call, client *api.Client, mount, arg stri
 		full = CleanPath(ask + "/" + full)
 	}
 	if full == "" {
-		return KVTarget{}, Usagef("The path is empty: name a secret, such as secret/app")
+		return KVPath{}, Usagef("The path is empty: name a secret, such as secret/app")
 	}
 	answer, err := preflight(ctx, client, ask)
 	if err != nil {
-		return KVTarget{}, err
+		return KVPath{}, err
 	}
 	if answer == nil {
-		return KVTarget{Key: full}, nil // a server that does not tell has no version 2
+		return KVPath{Key: full}, nil // a server that does not tell has no version 2
 	}
-	target := KVTarget{Key: full}
-	target.Mount, _ = answer.Data["path"].(string)
-	if options, ok := answer.Data["options"].(map[string]any); ok {
-		target.V2 = options["version"] == "2"
-	}
+	target := MountOf(answer.Data)
 	target.Key = strings.TrimPrefix(strings.TrimPrefix(full+"/", target.Mount), "/")
 	target.Key = strings.TrimSuffix(target.Key, "/")
 	return target, nil

@@ -147,11 +147,9 @@ func (c *Call) existsInKV(ctx context.Context, path string) bool {
 	}
 
 	candidates := []string{path}
-	options, _ := mount.Data["options"].(map[string]any)
-	if options["version"] == "2" {
-		target := KVTarget{Mount: StringField(mount, "path"), V2: true}
+	if target := MountOf(mount.Data); target.V2 {
 		target.Key = strings.TrimPrefix(path, target.Mount)
-		candidates = []string{target.Path("metadata"), target.Path("data")}
+		candidates = []string{target.APIPath("metadata"), target.APIPath("data")}
 		if c.Words[1] != "kv" { // the path may already have a section
 			candidates = append(candidates, path)
 		}

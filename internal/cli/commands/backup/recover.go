@@ -134,8 +134,8 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *cli.Call, client *a
 	return cli.APIError("Error reaching the server", err)
 }
 
-func (o *recoverOptions) recoverPath(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVTarget) error {
-	path := target.Path("data")
+func (o *recoverOptions) recoverPath(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVPath) error {
+	path := target.APIPath("data")
 	secret, err := o.sendRecovery(ctx, client, source, target)
 	if err != nil {
 		return cli.APIError("Error recovering "+c.ErrName(path), o.adviseRecursive(ctx, c, client, source, err))
@@ -167,13 +167,13 @@ func recoverWarnings(secret *api.Secret) []string {
 }
 
 // resolve splits arg at its mount. Without -mount, a KV version 2 path may include data/ or metadata/.
-func (o *recoverOptions) resolve(ctx context.Context, c *cli.Call, client *api.Client, arg string) (cli.KVTarget, error) {
+func (o *recoverOptions) resolve(ctx context.Context, c *cli.Call, client *api.Client, arg string) (cli.KVPath, error) {
 	target, err := cli.ResolveKV(ctx, c, client, o.mount, arg)
 	if o.mount != "" {
 		return target, err
 	}
 	if cli.IsStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: sendRecovery reports it better
-		return cli.KVTarget{Key: cli.CleanPath(arg)}, nil
+		return cli.KVPath{Key: cli.CleanPath(arg)}, nil
 	}
 
 	section, key, _ := strings.Cut(target.Key, "/")
@@ -185,11 +185,11 @@ func (o *recoverOptions) resolve(ctx context.Context, c *cli.Call, client *api.C
 }
 
 // sendRecovery recovers one path. The client library's Recover cannot send a body.
-func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target cli.KVTarget) (*api.Secret, error) {
-	req := client.NewRequest(http.MethodPut, "/v1/"+target.Path("data"))
+func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target cli.KVPath) (*api.Secret, error) {
+	req := client.NewRequest(http.MethodPut, "/v1/"+target.APIPath("data"))
 	req.Params.Set("recover_snapshot_id", o.snapshotID)
 	if source != target {
-		req.Headers.Set(api.RecoverSourcePathHeaderName, source.Path("data"))
+		req.Headers.Set(api.RecoverSourcePathHeaderName, source.APIPath("data"))
 	}
 
 	body := map[string]any{}
@@ -220,21 +220,21 @@ func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, s
 }
 
 // policy returns the rules that the command needs, for -output-policy. The client library does not know the recover capability.
-func (o *recoverOptions) policy(namespace string, source, target cli.KVTarget) string {
+func (o *recoverOptions) policy(namespace string, source, target cli.KVPath) string {
 	wildcard := ""
 	if o.recursive {
 		wildcard = "/*"
 	}
 
-	rules := []cli.PolicyRule{{Path: target.Path("data") + wildcard, Capabilities: []string{"recover"}}}
+	rules := []cli.PolicyRule{{Path: target.APIPath("data") + wildcard, Capabilities: []string{"recover"}}}
 	if source != target {
 		rules = []cli.PolicyRule{
-			{Path: target.Path("data") + wildcard, Capabilities: []string{"create", "update", "recover"}},
-			{Path: source.Path("data") + wildcard, Capabilities: []string{"read", "recover"}},
+			{Path: target.APIPath("data") + wildcard, Capabilities: []string{"create", "update", "recover"}},
+			{Path: source.APIPath("data") + wildcard, Capabilities: []string{"read", "recover"}},
 		}
 	}
 	if o.recursive && source.V2 {
-		rules = append(rules, cli.PolicyRule{Path: source.Path("metadata") + wildcard, Capabilities: []string{"list", "recover"}})
+		rules = append(rules, cli.PolicyRule{Path: source.APIPath("metadata") + wildcard, Capabilities: []string{"list", "recover"}})
 	} else if o.recursive {
 		sourceRule := &rules[len(rules)-1]
 		sourceRule.Capabilities = append(sourceRule.Capabilities, "list")

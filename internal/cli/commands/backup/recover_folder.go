@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -49,13 +51,13 @@ func (r folderReport) add(c *cli.Call, line recoveredPath) {
 }
 
 // adviseRecursive adds -recursive to the error of a rejected recovery, if source is a folder in the loaded snapshot.
-func (o *recoverOptions) adviseRecursive(ctx context.Context, c *cli.Call, client *api.Client, source cli.KVTarget, err error) error {
+func (o *recoverOptions) adviseRecursive(ctx context.Context, c *cli.Call, client *api.Client, source cli.KVPath, err error) error {
 	if o.recursive || !cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed) {
 		return err
 	}
 
 	listing := &cli.Page{Snapshot: cli.SnapshotID(o.snapshotID)}
-	keys, listErr := listing.List(ctx, c, client, source.Path("metadata"))
+	keys, listErr := listing.List(ctx, c, client, source.APIPath("metadata"))
 	switch {
 	case keys != nil && keys.Data["keys"] != nil:
 		return fmt.Errorf("%w\n\n%s is a folder: add -recursive", err, cli.Printable(source.Mount+source.Key))
@@ -66,7 +68,7 @@ func (o *recoverOptions) adviseRecursive(ctx context.Context, c *cli.Call, clien
 }
 
 // recoverFolder recovers a folder from the snapshot o.snapshotID.
-func (o *recoverOptions) recoverFolder(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVTarget) error {
+func (o *recoverOptions) recoverFolder(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVPath) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	s := snapshotSearch{options: *o, call: c, client: client, source: source, target: target, report: folderReport{}}
 	err := s.recoverUnsettled(ctx, "")
@@ -75,16 +77,16 @@ func (o *recoverOptions) recoverFolder(ctx context.Context, c *cli.Call, client 
 
 // recoverUnsettled sends one request for each unsettled path in the loaded snapshot's folder. A rejected path does not stop the others.
 func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string) error {
-	names, err := s.options.listBelow(ctx, s.call, s.client, s.source, "")
+	names, err := s.options.listBelow(ctx, s.call, s.client, s.source)
 	if err != nil {
 		return err
 	}
 	if len(names) == 0 {
-		return cli.Responsef("The snapshot has nothing below %s. For a single secret, leave out -recursive", s.source.Path("metadata"))
+		return cli.Responsef("The snapshot has nothing below %s. For a single secret, leave out -recursive", s.source.APIPath("metadata"))
 	}
 
 	for i, name := range names {
-		line := recoveredPath{Path: s.target.Child(name).Path("data"), Snapshot: snapshotURL}
+		line := recoveredPath{Path: s.target.Child(name).APIPath("data"), Snapshot: snapshotURL}
 		if s.report.isSettled(line.Path) {
 			continue
 		}
@@ -171,32 +173,18 @@ func (o *recoverOptions) summary(counts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// listBelow recursively lists a subfolder of root in the snapshot. The paths are relative to root.
-func (o *recoverOptions) listBelow(ctx context.Context, c *cli.Call, client *api.Client, root cli.KVTarget, subfolder string) ([]string, error) {
-	path := root.Child(subfolder).Path("metadata")
-	listing := &cli.Page{Snapshot: cli.SnapshotID(o.snapshotID)}
-	secret, err := listing.List(ctx, c, client, path)
-	if err != nil {
-		return nil, cli.APIError("Error listing "+c.ErrName(path), err)
-	}
-	if secret == nil {
-		return nil, nil
+// listBelow returns the secrets below root in the snapshot, relative to root.
+func (o *recoverOptions) listBelow(ctx context.Context, c *cli.Call, client *api.Client, root cli.KVPath) ([]string, error) {
+	query := cli.SnapshotID(o.snapshotID).AddTo(url.Values{"list": {"true"}}, c, root.APIPath("metadata"))
+	list := func(folder string) ([]string, error) {
+		path := root.Child(folder).APIPath("metadata")
+		secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
+		if secret == nil || err != nil {
+			return nil, cli.APIError("Error listing "+c.ErrName(path), err)
+		}
+		return cli.Strings(secret.Data["keys"]), nil
 	}
 
-	var names []string
-	keys, _ := secret.Data["keys"].([]any)
-	for _, key := range keys {
-		name := subfolder + fmt.Sprint(key)
-		if !strings.HasSuffix(name, "/") {
-			names = append(names, name)
-			continue
-		}
-
-		below, err := o.listBelow(ctx, c, client, root, name)
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, below...)
-	}
-	return names, nil
+	tree, err := cli.KVWalker{List: list}.Walk(root)
+	return tree.Names, cmp.Or(err, errors.Join(tree.Unlisted...))
 }

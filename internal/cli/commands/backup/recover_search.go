@@ -34,11 +34,11 @@ type snapshotSearch struct {
 	call           *cli.Call
 	client         *api.Client // in the namespace of the path
 	root           *api.Client // in the root namespace, which has the schedules
-	source, target cli.KVTarget
+	source, target cli.KVPath
 	report         folderReport // empty without -recursive
 }
 
-func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVTarget) error {
+func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVPath) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
 	s := snapshotSearch{
 		options: *o,
@@ -76,7 +76,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, clie
 		advice += ". If it is a folder, add -recursive"
 	}
 	return cli.Responsef("Nothing was recovered: searched %s, and found no earlier value to recover at %s. %s",
-		cli.CountOf(len(snapshots), "snapshot"), source.Path("data"), advice)
+		cli.CountOf(len(snapshots), "snapshot"), source.APIPath("data"), advice)
 }
 
 // list returns this cluster's snapshots, newest first. Those that no schedule is known to have written come last.
@@ -246,7 +246,7 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 // It only reports the paths that are not safe to recover unasked. first is the plan that was already carried out.
 func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot, first recoveryPlan) error {
 	s.options.overwrite = false // or every secret that ever changed would lose its last change
-	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, cli.MountType(ctx, s.client, s.target.Path("data")))
+	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, cli.MountType(ctx, s.client, s.target.APIPath("data")))
 
 	recoverOrReport := func(s snapshotSearch, ctx context.Context, snapshot scheduledSnapshot, plan recoveryPlan) error {
 		var reason string
@@ -288,10 +288,10 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 	dry := s.options
 	dry.dryRun = true
 
-	type pathPair struct{ source, target cli.KVTarget }
+	type pathPair struct{ source, target cli.KVPath }
 	pairs := []pathPair{{s.source, s.target}}
 	if dry.recursive {
-		names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
+		names, err := dry.listBelow(ctx, s.call, s.client, s.source)
 		if err != nil && !snapshotLacksPath(err) {
 			return plan, err
 		}
@@ -302,7 +302,7 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 	}
 
 	for _, pair := range pairs {
-		path := pair.target.Path("data")
+		path := pair.target.APIPath("data")
 		if s.report.isSettled(path) {
 			continue
 		}
@@ -361,7 +361,7 @@ func (s snapshotSearch) printChoice(ctx context.Context, snapshot scheduledSnaps
 
 // fieldChanges lists the fields of a KV secret that the recovery changes, without values. It returns nil if they are unreadable.
 func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
-	if s.options.recursive || s.options.version > 0 || cli.MountType(ctx, s.client, s.target.Path("data")) != "kv" {
+	if s.options.recursive || s.options.version > 0 || cli.MountType(ctx, s.client, s.target.APIPath("data")) != "kv" {
 		return nil
 	}
 
@@ -386,8 +386,8 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 	return changes
 }
 
-func readFields(ctx context.Context, client *api.Client, t cli.KVTarget, query map[string][]string) (map[string]any, error) {
-	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.Path("data"), query)
+func readFields(ctx context.Context, client *api.Client, t cli.KVPath, query map[string][]string) (map[string]any, error) {
+	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.APIPath("data"), query)
 	if err != nil {
 		return nil, err
 	}

@@ -72,7 +72,7 @@ func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	o, c := recoverOptions{snapshotID: "id"}, &cli.Call{Screen: cli.Screen{Options: &cli.Options{}}, Flags: new(flag.FlagSet)}
-	_, listErr := o.listBelow(t.Context(), c, client, cli.KVTarget{Key: "kv"}, "")
+	_, listErr := o.listBelow(t.Context(), c, client, cli.KVPath{Key: "kv"})
 	for _, err := range []error{listErr, o.checkServer(t.Context(), c, client)} {
 		if err == nil || strings.Contains(err.Error(), "nothing was") {
 			t.Errorf("got %v", err)

@@ -6,64 +6,23 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// kvWorkers bounds the requests in flight, and so the secrets in memory.
-const kvWorkers = 8
-
-// forEachKVPath calls work concurrently, and passes the results to collect, one at a time and in the order of names.
-// After an error that affects all paths, it finishes the calls in flight, and returns that error.
+// forEachKVPath is cli.ForEach. It stops at an error that affects all paths.
 func forEachKVPath[R any](ctx context.Context, names []string, work func(name string) (R, error), collect func(R, error)) error {
-	var (
-		mu                 sync.Mutex
-		started, collected int
-		waiting            = map[int]func(){}
-		stopped            error
-	)
-	claim := func() (index int, ok bool) {
-		mu.Lock()
-		defer mu.Unlock()
+	return explainStop(ctx, cli.ForEach(names, work, collect, affectsAllPaths))
+}
 
-		if stopped != nil || started == len(names) {
-			return 0, false
-		}
-		started++
-		return started - 1, true
-	}
-	finish := func(index int, result R, err error) {
-		mu.Lock()
-		defer mu.Unlock()
-
-		if stopped == nil && affectsAllPaths(err) {
-			stopped = err
-		}
-		waiting[index] = func() { collect(result, err) }
-		for ; waiting[collected] != nil; collected++ {
-			waiting[collected]()
-			delete(waiting, collected)
-		}
-	}
-
-	var workers sync.WaitGroup
-	for range kvWorkers {
-		workers.Go(func() {
-			for index, ok := claim(); ok; index, ok = claim() {
-				result, err := work(names[index])
-				finish(index, result, err)
-			}
-		})
-	}
-	workers.Wait()
-
-	if stopped != nil && ctx.Err() != nil {
+// explainStop returns the command's error for the cause that stopped its workers, which may be nil.
+func explainStop(ctx context.Context, cause error) error {
+	if cause != nil && ctx.Err() != nil {
 		return cli.Responsef("Interrupted before the command finished")
 	}
-	return cli.APIError("Stopped", stopped)
+	return cli.APIError("Stopped", cause)
 }
 
 // affectsAllPaths reports whether continuing is pointless, as with a sealed server, an expired token or an interrupt.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -137,12 +138,12 @@ func (s kvSecret) expiresBefore(other kvSecret) bool {
 	return !other.isExpiring() || s.expires.Before(other.expires)
 }
 
-func (k *kvClient) read(ctx context.Context, l kvLocation) (kvSecret, error) {
-	data, err := k.get(ctx, l.apiPath("data"), nil)
+func (k *kvClient) read(ctx context.Context, l cli.KVPath) (kvSecret, error) {
+	data, err := k.get(ctx, l.APIPath("data"), nil)
 	if err != nil {
 		return kvSecret{}, fmt.Errorf("cannot read %s: %w", l, err)
 	}
-	if !l.v2 || data == nil {
+	if !l.V2 || data == nil {
 		return kvSecret{data: data}, nil
 	}
 
@@ -194,4 +195,31 @@ func sendKVWrite(ctx context.Context, send func(context.Context) (*api.Secret, e
 		return err
 	}
 	return unknownOutcomeError{err}
+}
+
+// locate resolves an argument. It refuses other engines than KV, where a read could issue credentials.
+func (k *kvClient) locate(ctx context.Context, mount, arg string) (cli.KVPath, error) {
+	if slices.Contains(strings.Split(arg, "/"), "..") {
+		return cli.KVPath{}, cli.Usagef(`The path %s contains "..": write it in full`, cli.VisibleName(arg))
+	}
+	full := strings.TrimPrefix(path.Join("/", cli.CleanPath(mount), arg), "/")
+	if full == "" {
+		return cli.KVPath{}, cli.Usagef("The path is empty: name a secret or folder, such as secret/app")
+	}
+
+	engine, err := k.get(ctx, "sys/internal/ui/mounts/"+full, nil)
+	if err != nil {
+		return cli.KVPath{}, cli.APIError("Error finding the engine of "+cli.VisibleName(full), err)
+	}
+	if engine["type"] != "kv" && engine["type"] != "generic" {
+		return cli.KVPath{}, cli.Usagef(`%s is not in a KV engine. To see the engines, run "vault secrets list"`, cli.VisibleName(full))
+	}
+
+	location := cli.MountOf(engine)
+	key, isInMount := strings.CutPrefix(full+"/", location.Mount)
+	if !isInMount {
+		return cli.KVPath{}, cli.Usagef("%s does not start with its mount, %s: pass the namespace with -namespace", cli.VisibleName(full), location)
+	}
+	location.Key = strings.TrimSuffix(key, "/")
+	return location, nil
 }

@@ -76,14 +76,14 @@ func (k *kvCopy) run(ctx context.Context, c *cli.Call, client *api.Client) error
 	if err := k.resolve(ctx, c, client); err != nil {
 		return err
 	}
-	if k.source.equals(k.target) {
+	if k.source.Equals(k.target) {
 		return cli.Usagef("The source and the target are both %s: choose another target", k.source)
 	}
 	if !k.recursive {
-		return k.transferAll(ctx, kvTree{names: []string{""}})
+		return k.transferAll(ctx, cli.KVTree{Names: []string{""}})
 	}
 
-	if k.source.contains(k.target) || k.target.contains(k.source) {
+	if k.source.Contains(k.target) || k.target.Contains(k.source) {
 		return cli.Usagef("The folders %s and %s overlap: go through a folder outside both", k.source, k.target)
 	}
 	tree, err := k.listArgument(ctx, c.Args[0], k.source)
@@ -99,15 +99,15 @@ func (k *kvCopy) run(ctx context.Context, c *cli.Call, client *api.Client) error
 }
 
 // checkConflicts fails if any target needs -force. It keeps no data, so transferAll reads and checks each secret again.
-func (k *kvCopy) checkConflicts(ctx context.Context, tree kvTree) error {
+func (k *kvCopy) checkConflicts(ctx context.Context, tree cli.KVTree) error {
 	var conflicts []copyResult
 	checked := 0
 	asCopy := *k
 	asCopy.move = false // a move has the same conflicts, but needs more requests
 	plan := func(name string) (copyResult, error) { return asCopy.transfer(ctx, name, true) }
-	err := forEachKVPath(ctx, tree.names, plan, func(result copyResult, _ error) {
+	err := forEachKVPath(ctx, tree.Names, plan, func(result copyResult, _ error) {
 		checked++
-		k.call.StatusLine.Set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.names)))
+		k.call.StatusLine.Set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.Names)))
 		if result.Outcome == copyConflict {
 			conflicts = append(conflicts, result)
 		}
@@ -126,26 +126,26 @@ func (k *kvCopy) checkConflicts(ctx context.Context, tree kvTree) error {
 	if err := k.call.Print(report.results, func() string { return "Nothing was changed." }); err != nil {
 		return err
 	}
-	return errors.Join(reportPathErrors(k.call, tree.unlisted), report.err())
+	return errors.Join(reportPathErrors(k.call, tree.Unlisted), report.err())
 }
 
-func (k *kvCopy) transferAll(ctx context.Context, tree kvTree) error {
+func (k *kvCopy) transferAll(ctx context.Context, tree cli.KVTree) error {
 	report := newCopyReport(k)
 	var lastErr error
 	transfer := func(name string) (copyResult, error) { return k.transfer(ctx, name, k.dryRun) }
-	stopped := forEachKVPath(ctx, tree.names, transfer, func(result copyResult, err error) {
+	stopped := forEachKVPath(ctx, tree.Names, transfer, func(result copyResult, err error) {
 		lastErr = err
 		report.add(result)
-		k.call.StatusLine.Set(fmt.Sprintf("%s: %d of %d", k.activity, len(report.results), len(tree.names)))
+		k.call.StatusLine.Set(fmt.Sprintf("%s: %d of %d", k.activity, len(report.results), len(tree.Names)))
 	})
-	for _, name := range tree.names[len(report.results):] {
+	for _, name := range tree.Names[len(report.results):] {
 		report.add(k.pendingResult(name))
 	}
 
 	if err := k.call.Print(report.results, func() string { return k.call.Advice.Rewrite(report.summary()) }); err != nil {
 		return err
 	}
-	unlisted := reportPathErrors(k.call, tree.unlisted)
+	unlisted := reportPathErrors(k.call, tree.Unlisted)
 	switch {
 	case stopped != nil:
 		k.call.Warn("To continue, run the same command again.")
@@ -153,21 +153,21 @@ func (k *kvCopy) transferAll(ctx context.Context, tree kvTree) error {
 	case !k.recursive && lastErr != nil:
 		return cli.Responsef("Error: %w", lastErr)
 	}
-	if unlisted == nil && report.counts[copySkipped] == len(tree.names) {
+	if unlisted == nil && report.counts[copySkipped] == len(tree.Names) {
 		return k.checkAlreadyMoved(ctx, tree)
 	}
 	return errors.Join(unlisted, report.err())
 }
 
 // checkAlreadyMoved handles a folder that has only deleted secrets. That is an error, unless a finished move is being repeated.
-func (k *kvCopy) checkAlreadyMoved(ctx context.Context, tree kvTree) error {
+func (k *kvCopy) checkAlreadyMoved(ctx context.Context, tree cli.KVTree) error {
 	allDeleted := cli.Responsef("No values found below %s: all its secrets were deleted or moved", k.source)
 	if !k.move {
 		return allDeleted
 	}
 
-	for _, name := range tree.names {
-		target, err := k.client.read(ctx, k.target.child(name))
+	for _, name := range tree.Names {
+		target, err := k.client.read(ctx, k.target.Child(name))
 		if err != nil || target.exists() {
 			return cli.APIError("Error", err)
 		}

@@ -35,7 +35,7 @@ type copyResult struct {
 }
 
 func (k *kvCopy) pendingResult(name string) copyResult {
-	return copyResult{Source: k.source.child(name).name(), Target: k.target.child(name).name(), Outcome: copyPending, DryRun: k.dryRun}
+	return copyResult{Source: k.source.Child(name).Name(), Target: k.target.Child(name).Name(), Outcome: copyPending, DryRun: k.dryRun}
 }
 
 func (r copyResult) line(format cli.NameFormat) string {
@@ -105,10 +105,10 @@ func (r *copyReport) summary() string {
 	switch {
 	case r.run.dryRun:
 		return "Dry run, nothing was changed: " + text
-	case r.run.source.v2 && r.counts[copyMoved] > 0:
+	case r.run.source.V2 && r.counts[copyMoved] > 0:
 		return text + "\nEach moved source is still listed, with its metadata and old versions. " +
 			`To destroy it, run "` + r.run.call.Words[0] + ` kv metadata delete".`
-	case r.run.source.v2 && r.counts[copyCopied] > 0:
+	case r.run.source.V2 && r.counts[copyCopied] > 0:
 		return text + "\nOld versions were not copied."
 	}
 	return text

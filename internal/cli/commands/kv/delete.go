@@ -27,18 +27,18 @@ Deletes a secret. In KV version 2, the command deletes the current version, or t
 			var texts cli.List
 			cli.MountFlag(f, &mount)
 			versionsFlag(f, &texts, "Versions to delete. KV version 2 only.")
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				numbers, err := versions(texts)
 				if err != nil {
 					return err
 				}
-				path := target.Path("data")
+				path := target.APIPath("data")
 				var secret *api.Secret
 				if len(numbers) > 0 {
 					if err := target.RequireV2("Deleting versions"); err != nil {
 						return err
 					}
-					secret, err = client.Logical().WriteWithContext(ctx, target.Path("delete"), map[string]any{"versions": numbers})
+					secret, err = client.Logical().WriteWithContext(ctx, target.APIPath("delete"), map[string]any{"versions": numbers})
 				} else {
 					secret, err = client.Logical().DeleteWithContext(ctx, path)
 				}
@@ -75,7 +75,7 @@ func versionsCommand(name, synopsis, what, usage, help string) *cli.Command {
 			var texts cli.List
 			cli.MountFlag(f, &mount)
 			versionsFlag(f, &texts, usage)
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				numbers, err := versions(texts)
 				if err != nil {
 					return err
@@ -86,7 +86,7 @@ func versionsCommand(name, synopsis, what, usage, help string) *cli.Command {
 				if err := target.RequireV2(what); err != nil {
 					return err
 				}
-				path := target.Path(name)
+				path := target.APIPath(name)
 				secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"versions": numbers})
 				if err != nil {
 					return cli.APIError("Error writing data to "+c.ErrName(path), err)

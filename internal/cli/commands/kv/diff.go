@@ -82,12 +82,12 @@ func (d *kvDiff) run(ctx context.Context, c *cli.Call, client *api.Client) error
 	}
 
 	differences := []*secretDifference{}
-	failures := tree.unlisted
+	failures := tree.Unlisted
 	compared := 0
 	compare := func(name string) (*secretDifference, error) { return d.compare(ctx, name) }
-	err = forEachKVPath(ctx, tree.names, compare, func(difference *secretDifference, err error) {
+	err = forEachKVPath(ctx, tree.Names, compare, func(difference *secretDifference, err error) {
 		compared++
-		c.StatusLine.Set(fmt.Sprintf("Comparing: %d of %d", compared, len(tree.names)))
+		c.StatusLine.Set(fmt.Sprintf("Comparing: %d of %d", compared, len(tree.Names)))
 		if err != nil {
 			failures = append(failures, err)
 		} else if difference != nil {
@@ -113,20 +113,20 @@ func (d *kvDiff) run(ctx context.Context, c *cli.Call, client *api.Client) error
 	return nil
 }
 
-func (d *kvDiff) listBoth(ctx context.Context) (kvTree, error) {
+func (d *kvDiff) listBoth(ctx context.Context) (cli.KVTree, error) {
 	if !d.recursive {
-		return kvTree{names: []string{""}}, nil
+		return cli.KVTree{Names: []string{""}}, nil
 	}
 
 	source, err := d.listArgument(ctx, d.call.Args[0], d.source)
 	if err != nil {
-		return kvTree{}, err
+		return cli.KVTree{}, err
 	}
 	target, err := d.listArgument(ctx, d.call.Args[1], d.target)
 	if err != nil {
-		return kvTree{}, err
+		return cli.KVTree{}, err
 	}
-	return kvTree{names: sortedUnion(source.names, target.names), unlisted: slices.Concat(source.unlisted, target.unlisted)}, nil
+	return cli.KVTree{Names: sortedUnion(source.Names, target.Names), Unlisted: slices.Concat(source.Unlisted, target.Unlisted)}, nil
 }
 
 func sortedUnion(a, b []string) []string {
@@ -137,11 +137,11 @@ func sortedUnion(a, b []string) []string {
 
 // compare returns nil for equal secrets. It always reads both, because a name may be missing from a listing that was denied.
 func (d *kvDiff) compare(ctx context.Context, name string) (*secretDifference, error) {
-	source, err := d.readArgument(ctx, d.source.child(name))
+	source, err := d.readArgument(ctx, d.source.Child(name))
 	if err != nil {
 		return nil, err
 	}
-	target, err := d.readArgument(ctx, d.target.child(name))
+	target, err := d.readArgument(ctx, d.target.Child(name))
 	if err != nil {
 		return nil, err
 	}
@@ -150,8 +150,8 @@ func (d *kvDiff) compare(ctx context.Context, name string) (*secretDifference, e
 	}
 
 	return &secretDifference{
-		Source: d.source.child(name).name(),
-		Target: d.target.child(name).name(),
+		Source: d.source.Child(name).Name(),
+		Target: d.target.Child(name).Name(),
 		Change: classifyChange(source.exists(), target.exists()),
 		Keys:   d.compareKeys(source.data, target.data),
 	}, nil

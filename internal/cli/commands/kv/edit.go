@@ -50,7 +50,7 @@ type kvEdit struct {
 	call   *cli.Call
 	client *api.Client
 	kv     *kvClient
-	target kvLocation
+	target cli.KVPath
 	editor *editor
 	base   kvSecret // the state that the user has seen, and may therefore replace
 }
@@ -73,7 +73,7 @@ func newKVEdit(ctx context.Context, c *cli.Call, client *api.Client, mount strin
 	if err != nil {
 		return nil, err
 	}
-	if target.key == "" || strings.HasSuffix(c.Args[0], "/") {
+	if target.Key == "" || strings.HasSuffix(c.Args[0], "/") {
 		return nil, cli.Usagef("%s is a folder: name a secret in it.", target)
 	}
 
@@ -118,7 +118,7 @@ func (e *kvEdit) run(ctx context.Context) (err error) {
 }
 
 func (e *kvEdit) printNotices() {
-	if !e.target.v2 {
+	if !e.target.V2 {
 		e.call.Warn("WARNING! KV version 1 has no check-and-set. " +
 			"The secret is reread before the write, but a simultaneous change can be lost.")
 	}
@@ -161,7 +161,7 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 
 		written, err := e.storeWithRetries(ctx, data)
 		if err == nil {
-			return true, printKVWritten(e.call, written, e.target.apiPath("data"))
+			return true, printKVWritten(e.call, written, e.target.APIPath("data"))
 		}
 		if !needsEditing(err) {
 			return false, err
@@ -266,7 +266,7 @@ func (e *kvEdit) store(ctx context.Context, data map[string]any) (*api.Secret, e
 	}
 
 	// The edits are already stored: only the response to the last attempt was lost.
-	if !e.target.v2 {
+	if !e.target.V2 {
 		return nil, nil
 	}
 	return &api.Secret{Data: map[string]any{"version": current.version}}, nil
@@ -274,8 +274,8 @@ func (e *kvEdit) store(ctx context.Context, data map[string]any) (*api.Secret, e
 
 // write replaces the given version of the secret.
 func (e *kvEdit) write(ctx context.Context, data map[string]any, version int64) (*api.Secret, error) {
-	path := e.target.apiPath("data")
-	if !e.target.v2 {
+	path := e.target.APIPath("data")
+	if !e.target.V2 {
 		return nil, e.kv.put(ctx, path, data)
 	}
 

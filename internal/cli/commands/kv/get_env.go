@@ -10,7 +10,7 @@ import (
 )
 
 // checkEnvFlags refuses flags that "kv get -format=env" cannot apply. A .env file has no metadata that would reveal a wrong version.
-func checkEnvFlags(c *cli.Call, target cli.KVTarget, version int) error {
+func checkEnvFlags(c *cli.Call, target cli.KVPath, version int) error {
 	switch {
 	case c.Options.Format != "env":
 		return nil

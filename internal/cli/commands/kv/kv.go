@@ -76,7 +76,7 @@ func versions(texts cli.List) ([]int, error) {
 }
 
 // kvRequest is the body of a command that works on one secret.
-type kvRequest func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error
+type kvRequest func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error
 
 // on resolves the first argument and hands it to the body.
 func (r kvRequest) on(mount *string) cli.Action {
@@ -139,7 +139,7 @@ Lists the keys below a path. A key that ends in a slash is a folder. Values are 
 				if err != nil {
 					return err
 				}
-				path := target.Path("metadata")
+				path := target.APIPath("metadata")
 				secret, err := p.List(ctx, c, client, path)
 				if err != nil {
 					return cli.APIError("Error listing "+c.ErrName(path), err)
@@ -175,12 +175,12 @@ nothing to stdout. Check the exit code before you use the output:
 			cli.MountFlag(f, &mount)
 			snapshot.RegisterFlags(f)
 			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				if err := checkEnvFlags(c, target, version); err != nil {
 					return err
 				}
 
-				path := target.Path("data")
+				path := target.APIPath("data")
 				var query map[string][]string
 				if target.V2 && version > 0 {
 					query = map[string][]string{"version": {strconv.Itoa(version)}}
@@ -199,17 +199,17 @@ nothing to stdout. Check the exit code before you use the output:
 }
 
 // printKVSecret prints the answer to kv get.
-func printKVSecret(c *cli.Call, secret *api.Secret, target cli.KVTarget) error {
+func printKVSecret(c *cli.Call, secret *api.Secret, target cli.KVPath) error {
 	if secret.WrapInfo != nil {
 		return c.PrintSecret(secret)
 	}
 	data, path := secret.Data, ""
 	if target.V2 {
 		data, _ = secret.Data["data"].(map[string]any)
-		path = target.Path("data")
+		path = target.APIPath("data")
 	}
 	if c.Options.Format == "env" {
-		return printEnv(c, data, target.Path("data"))
+		return printEnv(c, data, target.APIPath("data"))
 	}
 	if c.Options.Field != "" {
 		if target.V2 && data == nil {

@@ -31,11 +31,11 @@ func kvMetadataGetCommand() *cli.Command {
 			var snapshot cli.SnapshotID
 			cli.MountFlag(f, &mount)
 			snapshot.RegisterFlags(f)
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				if err := target.RequireV2("Metadata"); err != nil {
 					return err
 				}
-				path := target.Path("metadata")
+				path := target.APIPath("metadata")
 				secret, err := client.Logical().ReadWithDataWithContext(ctx, path, snapshot.AddTo(nil, c, path))
 				if err != nil {
 					return cli.APIError("Error reading "+c.ErrName(path), err)
@@ -156,11 +156,11 @@ func metadataSetup(patch bool) func(*flag.FlagSet) cli.Action {
 		if patch {
 			f.Var(&m.custom.Remove, "remove-custom-metadata", "Custom metadata `key` to remove. May be given more than once.")
 		}
-		return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+		return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 			if err := target.RequireV2("Metadata"); err != nil {
 				return err
 			}
-			path := target.Path("metadata")
+			path := target.APIPath("metadata")
 			write := client.Logical().WriteWithContext
 			if patch {
 				write = client.Logical().JSONMergePatch
@@ -182,11 +182,11 @@ func kvMetadataDeleteCommand() *cli.Command {
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var mount string
 			cli.MountFlag(f, &mount)
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				if err := target.RequireV2("Metadata"); err != nil {
 					return err
 				}
-				path := target.Path("metadata")
+				path := target.APIPath("metadata")
 				secret, err := client.Logical().DeleteWithContext(ctx, path)
 				if err != nil {
 					return cli.APIError("Error deleting "+c.ErrName(path), err)

@@ -20,7 +20,7 @@ type kvPair struct {
 
 	call           *cli.Call
 	client         *kvClient
-	source, target kvLocation
+	source, target cli.KVPath
 }
 
 func (p *kvPair) declare(f *flag.FlagSet) {
@@ -56,21 +56,21 @@ func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) e
 		return cli.Usagef("%s is a folder: add -recursive", cli.VisibleName(c.Args[0]))
 	}
 	if namesFolder(c.Args[1], p.target) {
-		p.target = p.target.child(path.Base(p.source.key))
+		p.target = p.target.Child(path.Base(p.source.Key))
 	}
 	return nil
 }
 
-func namesFolder(arg string, l kvLocation) bool { return l.key == "" || strings.HasSuffix(arg, "/") }
+func namesFolder(arg string, l cli.KVPath) bool { return l.Key == "" || strings.HasSuffix(arg, "/") }
 
 // listArgument lists the folder that arg names, and warns if the user may also have meant a secret of that name.
-func (p *kvPair) listArgument(ctx context.Context, arg string, folder kvLocation) (kvTree, error) {
+func (p *kvPair) listArgument(ctx context.Context, arg string, folder cli.KVPath) (cli.KVTree, error) {
 	tree, err := p.client.walk(ctx, folder, nil)
 	if err != nil {
-		return kvTree{}, err
+		return cli.KVTree{}, err
 	}
-	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
-		return kvTree{}, cli.Responsef("No secrets found below %s: it does not exist, or was already moved. "+
+	if len(tree.Names) == 0 && len(tree.Unlisted) == 0 {
+		return cli.KVTree{}, cli.Responsef("No secrets found below %s: it does not exist, or was already moved. "+
 			"For a single secret, leave out -recursive", folder)
 	}
 
@@ -84,7 +84,7 @@ func (p *kvPair) listArgument(ctx context.Context, arg string, folder kvLocation
 }
 
 // readArgument reads a secret. It must exist if the user named it, but not if it is part of a folder.
-func (p *kvPair) readArgument(ctx context.Context, l kvLocation) (kvSecret, error) {
+func (p *kvPair) readArgument(ctx context.Context, l cli.KVPath) (kvSecret, error) {
 	secret, err := p.client.read(ctx, l)
 	switch {
 	case err != nil:

@@ -16,7 +16,7 @@ const transferGracePeriod = 5 * time.Second
 // kvTransfer copies or moves one secret.
 type kvTransfer struct {
 	client              *kvClient
-	source, target      kvLocation
+	source, target      cli.KVPath
 	move, force, dryRun bool
 
 	original    kvSecret   // the source, as first read
@@ -34,8 +34,8 @@ type kvTransfer struct {
 func (k *kvCopy) transfer(ctx context.Context, name string, dryRun bool) (copyResult, error) {
 	t := kvTransfer{
 		client: k.client,
-		source: k.source.child(name),
-		target: k.target.child(name),
+		source: k.source.Child(name),
+		target: k.target.Child(name),
 		move:   k.move,
 		force:  k.force,
 		dryRun: dryRun,
@@ -94,7 +94,7 @@ func (t *kvTransfer) run(ctx context.Context) (copyOutcome, error) {
 	if !t.original.exists() {
 		return copySkipped, nil
 	}
-	if len(t.original.data) == 0 && !t.target.v2 {
+	if len(t.original.data) == 0 && !t.target.V2 {
 		return "", cli.Responsef("%s has no keys, so KV version 1 cannot store it: choose a version 2 target", t.source)
 	}
 
@@ -191,11 +191,11 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 
 func (t *kvTransfer) writeTarget(ctx context.Context, currentVersion int64) error {
 	body := t.original.data
-	if t.target.v2 {
+	if t.target.V2 {
 		body = map[string]any{"data": body, "options": map[string]any{"cas": currentVersion}}
 	}
 
-	if err := t.client.put(ctx, t.target.apiPath("data"), body); err != nil {
+	if err := t.client.put(ctx, t.target.APIPath("data"), body); err != nil {
 		return fmt.Errorf("cannot write %s: %w", t.target, err)
 	}
 	t.written = true
@@ -209,7 +209,7 @@ func (t *kvTransfer) copyCustomMetadata(ctx context.Context) error {
 	if len(wanted) == 0 {
 		return nil
 	}
-	if !t.target.v2 {
+	if !t.target.V2 {
 		t.warnf("The custom metadata of %s is not copied: KV version 1 has none.", t.source)
 		return nil
 	}
@@ -230,7 +230,7 @@ func (t *kvTransfer) copyCustomMetadata(ctx context.Context) error {
 	}
 
 	err := t.client.retryRateLimited(ctx, func(ctx context.Context) error {
-		return t.client.put(ctx, t.target.apiPath("metadata"), map[string]any{"custom_metadata": merged})
+		return t.client.put(ctx, t.target.APIPath("metadata"), map[string]any{"custom_metadata": merged})
 	})
 	switch {
 	case affectsAllPaths(err):
@@ -252,7 +252,7 @@ func (t *kvTransfer) finishMove(ctx context.Context) error {
 	if err := t.client.retryRateLimited(ctx, t.restoreDeletedTarget); err != nil {
 		return err
 	}
-	if !t.source.v2 {
+	if !t.source.V2 {
 		return nil
 	}
 
@@ -279,15 +279,15 @@ func (t *kvTransfer) deleteUnchangedSource(ctx context.Context) error {
 		return cli.Responsef("%s changed meanwhile, so it was kept. To move its new data, add -force", t.source)
 	}
 
-	path := t.source.apiPath("delete")
-	if t.source.v2 {
+	path := t.source.APIPath("delete")
+	if t.source.V2 {
 		err = t.client.put(ctx, path, map[string]any{"versions": []int64{t.original.version}})
 	} else {
 		err = t.client.delete(ctx, path)
 	}
 
 	switch {
-	case t.source.v2 && isPathDenied(err):
+	case t.source.V2 && isPathDenied(err):
 		return cli.Responsef(`cannot delete %s: the token needs the update capability on %s. Add that, or use "vault kv delete"`,
 			t.source, cli.VisibleName(path))
 	case err != nil:

@@ -31,18 +31,18 @@ func (t *kvTransfer) checkPlannedExpiry(ctx context.Context, plan *settingsPlan)
 
 // plannedLifetime returns how long a new version of the target would live. It fails if that may be forever.
 func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (time.Duration, error) {
-	if !t.target.v2 {
+	if !t.target.V2 {
 		return 0, t.permanentCopyError("would not. Choose a target in KV version 2")
 	}
 
-	config, err := plan.read(ctx, t.client, t.target.mount+"config")
+	config, err := plan.read(ctx, t.client, t.target.Mount+"config")
 	if err != nil {
 		return 0, err
 	}
 
 	ofMount := config.versionLifetime()
 	ofSecret := max(plan.own.versionLifetime(), plan.added.versionLifetime())
-	isSameMount := t.source.accessor == t.target.accessor
+	isSameMount := t.source.Accessor == t.target.Accessor
 	allowsExpiry := config != nil || isSameMount // the source's mount evidently does
 	inheritsFromMount := config == nil && isSameMount && plan.mayInherit
 	mountDecides := ofMount > 0 && ofMount <= ofSecret

@@ -81,23 +81,23 @@ func (t *kvTransfer) planMove(ctx context.Context, target kvSecret, writeMustExp
 
 func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settingsPlan, error) {
 	plan := &settingsPlan{added: kvSettings{}, lost: kvSettings{}, reason: "the target keeps its own"}
-	if !t.source.v2 {
+	if !t.source.V2 {
 		return plan, nil
 	}
 
-	wanted, err := plan.read(ctx, t.client, t.source.apiPath("metadata"))
+	wanted, err := plan.read(ctx, t.client, t.source.APIPath("metadata"))
 	if err != nil {
 		return nil, err
 	}
 	plan.mayInherit = wanted != nil && wanted.versionLifetime() == 0 && !target.hasDataOf(t.original)
-	if !t.target.v2 {
+	if !t.target.V2 {
 		return &settingsPlan{lost: wanted, reason: "KV version 1 has none"}, nil
 	}
 	if len(wanted) == 0 && !t.original.isExpiring() {
 		return plan, nil
 	}
 
-	if plan.own, err = plan.read(ctx, t.client, t.target.apiPath("metadata")); err != nil {
+	if plan.own, err = plan.read(ctx, t.client, t.target.APIPath("metadata")); err != nil {
 		return nil, err
 	}
 	if plan.own == nil {
@@ -126,7 +126,7 @@ func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
 
 // writeSettingsFirst creates the target's metadata before its data. It checks that the data can follow, so that no empty entry stays.
 func (t *kvTransfer) writeSettingsFirst(ctx context.Context) error {
-	path := t.target.apiPath("data")
+	path := t.target.APIPath("data")
 	response, err := t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}})
 	if affectsAllPaths(err) {
 		return fmt.Errorf("cannot check the capabilities on %s: %w", cli.VisibleName(path), err)
@@ -150,7 +150,7 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 		return nil
 	}
 
-	err := t.client.put(ctx, t.target.apiPath("metadata"), settings)
+	err := t.client.put(ctx, t.target.APIPath("metadata"), settings)
 	isFatal := t.needsSettings || affectsAllPaths(err)
 	if err != nil && isFatal {
 		return fmt.Errorf("cannot set %s on %s: %w", strings.Join(cli.SortedKeys(settings), ", "), t.target, err)

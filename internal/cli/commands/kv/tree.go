@@ -5,79 +5,42 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// kvTree is the recursive listing of a folder.
-type kvTree struct {
-	names    []string // of secrets: sorted, and relative to the folder
-	unlisted []error  // one for each subfolder or name that is left out
-}
-
-// walk lists root and its subfolders, level by level. It adds query, which may be nil, to each request.
-func (k *kvClient) walk(ctx context.Context, root kvLocation, query url.Values) (kvTree, error) {
+// walk lists root and its subfolders. It adds query, which may be nil, to each request.
+func (k *kvClient) walk(ctx context.Context, root cli.KVPath, query url.Values) (cli.KVTree, error) {
 	listQuery := url.Values{"list": {"true"}}
 	maps.Copy(listQuery, query)
 
-	type listing struct {
-		folder  string
-		entries []string
-	}
-	list := func(folder string) (listing, error) {
-		data, err := k.get(ctx, root.child(folder).apiPath("metadata"), listQuery)
+	list := func(folder string) ([]string, error) {
+		data, err := k.get(ctx, root.Child(folder).APIPath("metadata"), listQuery)
 		if err != nil {
-			return listing{}, fmt.Errorf("cannot list %s: %w", root.child(folder), err)
+			return nil, fmt.Errorf("cannot list %s: %w", root.Child(folder), err)
 		}
-		return listing{folder, cli.Strings(data["keys"])}, nil
+		return cli.Strings(data["keys"]), nil
 	}
 
-	var tree kvTree
-	var subfolders []string
-	collect := func(l listing, err error) {
-		if err != nil {
-			tree.unlisted = append(tree.unlisted, err)
-		}
-		for _, entry := range l.entries {
-			name := l.folder + entry
-			switch {
-			case !isAddressable(entry):
-				tree.unlisted = append(tree.unlisted, fmt.Errorf("cannot use %s: a URL cannot express its name", root.child(name)))
-			case strings.HasSuffix(entry, "/"):
-				subfolders = append(subfolders, name)
-			default:
-				tree.names = append(tree.names, name)
-			}
-		}
-		k.status.Set("Listing: " + cli.CountOf(len(tree.names), "secret"))
+	hasListedRoot := false
+	tree, err := cli.KVWalker{
+		List:    list,
+		IsFatal: affectsAllPaths,
+		// A listing has U+FFFD in place of bytes that are not UTF-8.
+		IsUsable: func(entry string) bool { return !strings.ContainsRune(entry, utf8.RuneError) },
+		Progress: func(found int) {
+			hasListedRoot = true
+			k.status.Set("Listing: " + cli.CountOf(found, "secret"))
+		},
+	}.Walk(root)
+	if !hasListedRoot {
+		return tree, cli.APIError("Error", err)
 	}
-
-	top, err := list("")
-	if err != nil {
-		return kvTree{}, cli.APIError("Error", err)
-	}
-	collect(top, nil)
-
-	for len(subfolders) > 0 {
-		level := subfolders
-		subfolders = nil
-		if err := forEachKVPath(ctx, level, list, collect); err != nil {
-			return kvTree{}, err
-		}
-	}
-	slices.Sort(tree.names)
-	return tree, nil
-}
-
-// isAddressable reports whether a request for a listed entry would reach it, and not another path.
-// The client cleans URLs, and a listing has U+FFFD in place of bytes that are not UTF-8.
-func isAddressable(entry string) bool {
-	name := strings.TrimSuffix(entry, "/")
-	return !slices.Contains([]string{"", ".", ".."}, name) && !strings.ContainsAny(name, "/\uFFFD")
+	return tree, explainStop(ctx, err)
 }
 
 // listKVTree is kv list -recursive.
@@ -96,21 +59,24 @@ func listKVTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg
 	if err != nil {
 		return err
 	}
-	path := root.apiPath("metadata")
+	path := root.APIPath("metadata")
 	tree, err := kv.walk(ctx, root, p.Snapshot.AddTo(nil, c, path))
 	if err != nil {
 		return err
 	}
-	if len(tree.names) == 0 && len(tree.unlisted) == 0 {
+	if len(tree.Names) == 0 && len(tree.Unlisted) == 0 {
+		if root.Key == "" {
+			path += "/"
+		}
 		if !c.ErrIsTerminal { // printKeys quotes it for a terminal
 			path = cli.VisibleName(path)
 		}
 		return c.PrintKeys(nil, path)
 	}
 
-	err = c.Print(append([]string{}, tree.names...), func() string {
+	err = c.Print(append([]string{}, tree.Names...), func() string {
 		rows := []string{"Keys", "----"}
-		for _, name := range tree.names {
+		for _, name := range tree.Names {
 			rows = append(rows, c.ReportName(name))
 		}
 		return strings.Join(rows, "\n")
@@ -118,5 +84,5 @@ func listKVTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg
 	if err != nil {
 		return err
 	}
-	return reportPathErrors(c, tree.unlisted)
+	return reportPathErrors(c, tree.Unlisted)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -396,7 +397,7 @@ func (t *treeTest) stopsAndResumes() {
 	t.login("v2/* create read list")
 	t.at(1, "GET v2/data/b").act = func() { t.write("auth/token/revoke", `{"token":"`+t.token+`"}`) }
 	t.kv("cp -recursive -force v2/b v2/c", 2, "40 pending", "invalid token")
-	if n := t.requests.Load(); n > 4+kvWorkers {
+	if n := t.requests.Load(); n > 4+cli.Workers {
 		t.Errorf("sent %d requests with a revoked token", n)
 	}
 }

@@ -38,7 +38,7 @@ Ctrl-D. They keep all their newlines. To type several lines, pass -non-interacti
 			var cas int
 			cli.MountFlag(f, &mount)
 			casFlag(f, &cas)
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				data, err := kvData(c)
 				if err != nil {
 					return err
@@ -48,7 +48,7 @@ Ctrl-D. They keep all their newlines. To type several lines, pass -non-interacti
 						return err
 					}
 				}
-				path := target.Path("data")
+				path := target.APIPath("data")
 				if target.V2 {
 					data = versioned(data, cas)
 				}
@@ -124,7 +124,7 @@ type kvPatch struct {
 	remove cli.List
 }
 
-func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 	if !target.V2 {
 		return cli.Responsef("Patching needs KV version 2: write the whole secret with \"vault kv put\", or upgrade with \"vault kv enable-versioning\"")
 	}
@@ -138,7 +138,7 @@ func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, targ
 	if len(data) == 0 && len(p.remove) == 0 {
 		return cli.Usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
-	path := target.Path("data")
+	path := target.APIPath("data")
 	secret, err := p.send(ctx, c, client, path, data)
 	if err != nil {
 		return cli.APIError("Error writing data to "+c.ErrName(path), err)
@@ -228,14 +228,14 @@ Writes the data of an older version as a new version. KV version 2 only.
 			var version int
 			cli.MountFlag(f, &mount)
 			f.IntVar(&version, "version", 0, "Version to roll back to.")
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVTarget) error {
+			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				if version < 1 {
 					return cli.Usagef("Name the version to restore, such as -version=2. To list the versions, run \"vault kv metadata get\".")
 				}
 				if err := target.RequireV2("Rollback"); err != nil {
 					return err
 				}
-				return rollbackKV(ctx, c, client, target.Path("data"), version)
+				return rollbackKV(ctx, c, client, target.APIPath("data"), version)
 			}).on(&mount)
 		},
 	}

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -89,20 +90,23 @@ func (g *generator) add(ctx context.Context, path string) error {
 		return g.addSecret(ctx, target)
 	}
 
-	listed, err := g.client.Logical().ListWithContext(ctx, target.Path("metadata"))
-	if err != nil {
-		return cli.APIError("Error listing "+path, err)
+	list := func(subfolder string) ([]string, error) {
+		listed, err := g.client.Logical().ListWithContext(ctx, target.Child(subfolder).APIPath("metadata"))
+		if err != nil {
+			return nil, cli.APIError("Error listing "+folder+"/"+subfolder+"*", err)
+		}
+		if listed == nil {
+			return nil, cli.Responsef("No secrets found below %s", strings.TrimSuffix(folder+"/"+subfolder, "/"))
+		}
+		return cli.Strings(listed.Data["keys"]), nil
 	}
-	if listed == nil {
-		return cli.Responsef("No secrets found below %s", folder)
+	tree, err := cli.KVWalker{List: list}.Walk(target)
+	if err := cmp.Or(err, errors.Join(tree.Unlisted...)); err != nil {
+		return err
 	}
 
-	for _, name := range cli.Strings(listed.Data["keys"]) {
-		below := folder + "/" + strings.TrimSuffix(name, "/")
-		if strings.HasSuffix(name, "/") {
-			below += "/*"
-		}
-		if err := g.add(ctx, below); err != nil {
+	for _, name := range tree.Names {
+		if err := g.addSecret(ctx, target.Child(name)); err != nil {
 			return err
 		}
 	}
@@ -114,8 +118,8 @@ var (
 	plainKey       = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-func (g *generator) addSecret(ctx context.Context, target cli.KVTarget) error {
-	path := target.Path("data")
+func (g *generator) addSecret(ctx context.Context, target cli.KVPath) error {
+	path := target.APIPath("data")
 	secret, err := g.client.Logical().ReadWithContext(ctx, path)
 	if err != nil {
 		return cli.APIError("Error reading "+path, err)

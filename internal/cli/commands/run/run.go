@@ -227,7 +227,7 @@ func (r *runner) readSecret(ctx context.Context, path string) (map[string]any, e
 
 	apiPath := path
 	if target.V2 && !strings.HasPrefix(target.Key, "data/") {
-		apiPath = target.Path("data")
+		apiPath = target.APIPath("data")
 	}
 	secret, err := r.client.Logical().ReadWithContext(ctx, apiPath)
 	if err != nil {

@@ -2,7 +2,9 @@ package mirror
 
 import (
 	"context"
-	"strings"
+	"sync/atomic"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 func (m *mount) copySecrets(ctx context.Context) error {
@@ -11,15 +13,34 @@ func (m *mount) copySecrets(ctx context.Context) error {
 		prefix, copySecret = "metadata/", m.copySecretV2
 	}
 
-	all, listedAll, err := m.walk(ctx, prefix, "", copySecret)
+	var isIncomplete atomic.Bool
+	list := func(folder string) ([]string, error) {
+		names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
+		if !listedAll {
+			isIncomplete.Store(true)
+		}
+		return names, err
+	}
+	tree, err := cli.KVWalker{List: list}.Walk(cli.KVPath{Mount: m.path})
 	if err != nil {
 		return err
 	}
-	if !listedAll {
+	for _, err := range tree.Unlisted {
+		m.reportLoss(m.path, err.Error())
+	}
+
+	err = forEachParallel(ctx, tree.Names, func(ctx context.Context, name string) error {
+		m.records.Add(1)
+		return copySecret(ctx, name)
+	})
+	if err != nil {
+		return err
+	}
+	if isIncomplete.Load() { // a missing name may still exist
 		return nil
 	}
 
-	for apiPath, copied := range m.takeDeleted(m.path+prefix, all, true) {
+	for apiPath, copied := range m.takeDeleted(m.path+prefix, tree.Names, true) {
 		m.removeSecret(ctx, apiPath, copied)
 	}
 	return nil
@@ -53,43 +74,6 @@ func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool
 		return asInt(dstData["current_version"]) > copied.version
 	}
 	return stateOf(dstData).sum != copied.sum
-}
-
-// walk calls copySecret for each secret in folder and its subfolders. prefix is "metadata/" for KV v2, and empty for KV v1. It
-// returns the secrets' names, and whether every folder could be listed.
-func (m *mount) walk(
-	ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error,
-) (all []string, listedAll bool, err error) {
-	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
-	if err != nil {
-		return nil, false, err
-	}
-
-	for _, name := range names {
-		if !strings.HasSuffix(name, "/") {
-			all = append(all, folder+name)
-		}
-	}
-	err = forEachParallel(ctx, all, func(ctx context.Context, name string) error {
-		m.records.Add(1)
-		return copySecret(ctx, name)
-	})
-	if err != nil {
-		return nil, false, err
-	}
-
-	for _, name := range names {
-		if !strings.HasSuffix(name, "/") {
-			continue
-		}
-		children, listedChildren, err := m.walk(ctx, prefix, folder+name, copySecret)
-		if err != nil {
-			return nil, false, err
-		}
-		all = append(all, children...)
-		listedAll = listedAll && listedChildren
-	}
-	return all, listedAll, nil
 }
 
 func (m *mount) copySecretV1(ctx context.Context, name string) error {
