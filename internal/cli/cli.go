@@ -186,19 +186,18 @@ const (
 )
 
 // Warn writes a warning to stderr.
-func (sys IO) Warn(text string) { sys.printMessage(ansiYellow, text) }
+func (sys IO) Warn(text string) { sys.printMessage(ansiYellow, sys.Advice.Rewrite(text)) }
 
 // Note writes a line without colour to stderr.
-func (sys IO) Note(text string) { sys.printMessage("", text) }
+func (sys IO) Note(text string) { sys.printMessage("", sys.Advice.Rewrite(text)) }
 
 // Complain writes an error's text to stderr.
-func (sys IO) Complain(text string) { sys.printMessage(ansiRed, text) }
+func (sys IO) Complain(text string) { sys.printMessage(ansiRed, sys.Advice.Rewrite(text)) }
 
 // printMessage writes a line to stderr. It uses the colour only on a terminal, and not if the user has declined colours.
 func (sys IO) printMessage(colour, text string) {
-	text = sys.Advice.Rewrite(text)
 	if sys.ErrIsTerminal {
-		text = EscapeInvisible(shortenDenials(text))
+		text = EscapeInvisible(text)
 	}
 
 	if !sys.ErrIsTerminal || sys.Env("VAULT_CLI_NO_COLOR") != "" || sys.Env("NO_COLOR") != "" {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 )
 
@@ -21,23 +20,56 @@ func newContextAdvice(c *Call) contextAdvice {
 	return contextAdvice{c.root, c.Words[0], name}
 }
 
-// Rewrite is for messages, never for secrets or other data.
-func (a contextAdvice) Rewrite(message string) string {
+// Rewrite is for prose, never for secrets or other data. The server suggests commands in its errors and warnings too, as plain text.
+func (a contextAdvice) Rewrite(prose string) string {
 	if a.Context == "" {
-		return message
+		return prose
 	}
 
-	// A command follows a quote, an indent, "run", a colon, a pipe or a variable. That excludes "kubectl exec POD -- vault".
-	suggestion := regexp.MustCompile(`((?:["']|  |run |[:|=] )(?:vault|` + regexp.QuoteMeta(a.program) + `))((?: [a-z][a-z-]*)+)`)
-
-	return suggestion.ReplaceAllStringFunc(message, func(text string) string {
-		parts := suggestion.FindStringSubmatch(text)
-		found, words, _ := a.root.Find(strings.Fields(parts[2]))
-		if found.Output == Local {
-			return text
+	words := strings.Split(prose, " ")
+	for i := range words {
+		if !a.startsCommand(words[:i], words[i]) {
+			continue
 		}
 
-		command := parts[1] + " " + strings.Join(words, " ")
-		return command + " -context=" + a.Context + strings.TrimPrefix(text, command)
-	})
+		command := a.root
+		last, name := i, ""
+		for _, word := range words[i+1:] {
+			sub, path, _ := command.Find([]string{commandName(word)})
+			if path == nil {
+				break
+			}
+
+			command = sub
+			last, name = last+1, sub.Name
+			if word != name { // punctuation ends the command
+				break
+			}
+		}
+		if command.Output != Local {
+			words[last] = name + " -context=" + a.Context + words[last][len(name):]
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// startsCommand reports whether word is the program's name after a quote, an indent, "run", a colon, a pipe or a variable.
+// That excludes "kubectl exec POD -- vault".
+func (a contextAdvice) startsCommand(before []string, word string) bool {
+	name := word[strings.LastIndexAny(word, `"'`)+1:]
+	if name != "vault" && name != a.program {
+		return false
+	}
+	if isQuoted := name != word; isQuoted || len(before) == 0 {
+		return isQuoted
+	}
+
+	previous := before[len(before)-1]
+	isIndented := previous == "" && len(before) > 1
+	return isIndented || strings.HasSuffix(previous, "run") || strings.TrimRight(previous, ":|=") != previous
+}
+
+// commandName returns the start of word that could be a command's name.
+func commandName(word string) string {
+	return strings.TrimSuffix(word, strings.TrimLeft(word, "abcdefghijklmnopqrstuvwxyz-"))
 }

@@ -1,13 +1,10 @@
 package cli
 
 import (
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -20,103 +17,87 @@ const (
 	ExitUnknown = 127
 )
 
-// Error is an error with the exit code it earns. A nil err ends the command silently.
+// Error is the failure of a command. Report prints it.
 type Error struct {
-	Code int
-	Err  error
+	Code int   // the exit code
+	Err  error // what was attempted, and the cause; if it is nil, nothing is printed
+
+	Advice string // the next step
+	Next   string // a command to run, printed below Advice
+
+	// Explain sets these if the cause is an error response.
+	Status   int
+	Reasons  []string
+	response *api.ResponseError
 }
 
-func (f *Error) Error() string {
-	if f.Err == nil {
-		return fmt.Sprintf("exit %d", f.Code)
+func (e *Error) Error() string {
+	if e.Err == nil {
+		return fmt.Sprintf("exit %d", e.Code)
 	}
-	return f.Err.Error()
+	return e.Err.Error()
 }
 
-func (f *Error) Unwrap() error { return f.Err }
+func (e *Error) Unwrap() error { return e.Err }
 
-// Usagef is a fault on this side: exit code 1.
-func Usagef(format string, args ...any) error {
-	return &Error{ExitUsage, fmt.Errorf(format, args...)}
-}
-
-// Responsef is a fault of the server's answer that is no API error, such as a missing value: exit code 2.
-func Responsef(format string, args ...any) error {
-	return &Error{ExitAPI, fmt.Errorf(format, args...)}
-}
-
-// APIError says what was attempted and why the server did not do it: exit code 2.
-func APIError(attempt string, err error) error {
-	if err == nil {
-		return nil
-	}
-	var already *Error
-	if errors.As(err, &already) {
-		return err
-	}
-	return &Error{ExitAPI, fmt.Errorf("%s: %w", attempt, err)}
-}
-
-// Silent ends the command with code and no further text.
-func Silent(code int) error { return &Error{Code: code} }
-
-// Report prints err and returns the exit code.
-func Report(sys IO, err error) int {
-	if err == nil {
-		return ExitOK
-	}
-	code := ExitAPI
-	var failed *Error
-	if errors.As(err, &failed) {
-		code = failed.Code
-		if failed.Err == nil {
-			return code
+// Explain returns the facts in err's chain as one Error.
+func Explain(err error) *Error {
+	e := &Error{Code: ExitAPI, Err: err}
+	if inner, ok := errors.AsType[*Error](err); ok {
+		e.Code, e.Advice, e.Next = inner.Code, inner.Advice, inner.Next
+		if inner.Err == nil {
+			e.Err = nil
 		}
 	}
-	sys.Complain(err.Error() + Hint(err))
-	return code
-}
 
-// Hint says what to do about the errors that everybody meets on the first day.
-func Hint(err error) string {
-	address, ca := "-address or VAULT_ADDR", "-ca-cert or VAULT_CACERT"
-	if _, isOldServer := errors.AsType[OldServerError](err); isOldServer {
-		address, ca = "-from", "-from-ca-cert or VAULT_FROM_CACERT"
+	if response, ok := errors.AsType[*api.ResponseError](err); ok {
+		e.response, e.Status = response, response.StatusCode
+		for _, text := range response.Errors {
+			e.Reasons = append(e.Reasons, splitReasons(text)...)
+		}
 	}
+	return e
+}
 
-	var authority x509.UnknownAuthorityError
-	var name *net.DNSError
-	var nobody anonymous
-	text := err.Error()
-	switch {
-	case errors.As(err, &authority):
-		return "\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with " + ca + "."
-	case strings.Contains(text, "server gave HTTP response to HTTPS client"):
-		return "\n\nThe server uses plain HTTP: use an http:// address in " + address + "."
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return "\n\nNothing is listening at that address: start the server, or set its address with " + address + "."
-	case strings.Contains(text, "unsupported protocol scheme"), strings.Contains(text, "first path segment in URL cannot contain colon"):
-		return "\n\nThe address must begin with https:// or http://: fix the value of " + address + "."
-	case errors.As(err, &nobody):
-		return "\n\nNo token was sent: run the login command first, or set VAULT_TOKEN."
-	case errors.As(err, &name) && name.IsNotFound:
-		return "\n\nThe host name was not found: fix the value of " + address + "."
+// splitReasons splits the list that Vault sends as one string: "2 errors occurred:", and a line for each.
+func splitReasons(text string) []string {
+	reasons := strings.Split(strings.TrimRight(text, "\n"), "\n\t* ")
+	if len(reasons) > 1 && strings.HasSuffix(reasons[0], " occurred:") {
+		return reasons[1:]
 	}
-	return ""
+	return reasons
 }
 
-// anonymous is a refusal of a request that was sent without a token.
-type anonymous struct{ error }
-
-func (a anonymous) Unwrap() error { return a.error }
-
-// IsStatus tells that the server answered with one of the codes.
-func IsStatus(err error, codes ...int) bool {
-	var refused *api.ResponseError
-	return errors.As(err, &refused) && slices.Contains(codes, refused.StatusCode)
+// HasReason reports whether one of the server's reasons contains phrase. Vault's API has no error codes.
+func (e *Error) HasReason(phrase string) bool {
+	return slices.ContainsFunc(e.Reasons, func(reason string) bool { return strings.Contains(reason, phrase) })
 }
 
-// ExitDifferent keeps a difference apart from exitUsage, until diffExitCode translates both.
+// IsStatus reports whether err is an error response with one of the statuses.
+func IsStatus(err error, statuses ...int) bool { return slices.Contains(statuses, Explain(err).Status) }
+
+// Usagef returns a local error: exit code 1.
+func Usagef(format string, args ...any) error {
+	return &Error{Code: ExitUsage, Err: fmt.Errorf(format, args...)}
+}
+
+// Responsef returns an error about a response that was not itself an error, such as a missing value: exit code 2.
+func Responsef(format string, args ...any) error {
+	return &Error{Code: ExitAPI, Err: fmt.Errorf(format, args...)}
+}
+
+// APIError adds what was attempted to a request's error: exit code 2. It returns nil, or an Error, unchanged.
+func APIError(attempt string, err error) error {
+	if _, isExplained := errors.AsType[*Error](err); err == nil || isExplained {
+		return err
+	}
+	return Responsef("%s: %w", attempt, err)
+}
+
+// Silent exits with code, and prints nothing.
+func Silent(code int) error { return &Error{Code: code} }
+
+// ExitDifferent keeps a difference apart from ExitUsage, until diffExitCode translates both.
 const ExitDifferent = -1
 
 func diffExitCode(code int) int {

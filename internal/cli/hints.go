@@ -1,19 +1,20 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/hashicorp/vault/api"
 )
 
 // WithNextCommand adds to err a command for the user to run, on the same server and in the same namespace.
 // It leaves out -header and -mfa, which hold secrets.
-func WithNextCommand(c *Call, err error, advice, command, path string) error {
+func WithNextCommand(c *Call, err error, advice, command, path string, flags ...string) error {
 	words := []string{c.Words[0], command}
+	if c.Advice.Context != "" {
+		words = append(words, "-context="+c.Advice.Context)
+	}
+	words = append(words, flags...)
 	for _, name := range serverFlags() {
 		if c.Given(name) {
 			words = append(words, "-"+name+"="+ShellWord(c.Flags.Lookup(name).Value.String()))
@@ -23,61 +24,56 @@ func WithNextCommand(c *Call, err error, advice, command, path string) error {
 		words = append(words, "--")
 	}
 
-	gap := "\n\n"
-	if strings.HasSuffix(err.Error(), gap) {
-		gap = ""
-	}
-	return fmt.Errorf("%w%s%s\n    %s %s", err, gap, advice, strings.Join(words, " "), ShellWord(exactSpelling(path)))
+	e := Explain(err)
+	e.Advice = advice
+	e.Next = strings.Join(append(words, ShellWord(exactSpelling(path))), " ")
+	return e
 }
 
 // AdviseOnDenial adds the next step to the error of a request that was denied.
 func AdviseOnDenial(c *Call, err error) error {
-	refused, ok := errors.AsType[*api.ResponseError](err)
+	e := Explain(err)
 	switch {
-	case !ok || refused.StatusCode != http.StatusForbidden:
+	case e.Status != http.StatusForbidden:
 		return err
 	case c.Anonymous:
-		return anonymous{err}
-	case !c.ErrIsTerminal || !c.Authenticated || refused.RawError: // a raw error comes from a proxy
+		e.Advice = "No token was sent: run the login command first, or set VAULT_TOKEN."
+		return e
+	case !c.ErrIsTerminal || !c.Authenticated || e.response.RawError: // a raw error comes from a proxy
+		return err
+	case e.HasReason("invalid token"): // "policy explain" would be denied too
+		e.Advice = `The token is wrong, has expired or was revoked: run "` + c.Words[0] + ` login". VAULT_TOKEN overrides the saved token.`
+		return e
+	case !e.HasReason("permission denied") && !e.HasReason("preflight capability check"):
 		return err
 	}
 
-	text := strings.Join(refused.Errors, " ")
-	if strings.Contains(text, "invalid token") { // "policy explain" would be denied too
-		return fmt.Errorf("%w\n%s", err,
-			`The token is wrong, has expired or was revoked: run "`+c.Words[0]+` login". VAULT_TOKEN overrides the saved token.`)
-	}
-	isPolicyDenial := strings.Contains(text, "permission denied") || strings.Contains(text, "preflight capability check")
-	if !isPolicyDenial {
-		return err
-	}
-
-	address, parseErr := url.Parse(refused.URL)
+	address, parseErr := url.Parse(e.response.URL)
 	if parseErr != nil {
 		return err
 	}
 
 	_, path, _ := strings.Cut(address.Path, "/v1/")
-	capability := requestCapability(refused.HTTPMethod, address.Query())
+	capability := requestCapability(e.response.HTTPMethod, address.Query())
 	if address.Query().Has("read_snapshot_id") { // "policy explain" covers only live data, and could report "Allowed"
 		if capability != "read" {
 			path = MountPath(path)
 		}
-		advice := fmt.Sprintf("To read a snapshot, the token needs both %s and recover on %s.", capability, Printable(path))
-		return fmt.Errorf("%w\n%s", err, advice)
+		e.Advice = fmt.Sprintf("To read a snapshot, the token needs both %s and recover on %s.", capability, Printable(path))
+		return e
 	}
 
-	flags := "-api -capability=" + capability
+	flags := []string{"-api", "-capability=" + capability}
 	if hidden, ok := strings.CutPrefix(path, "sys/internal/ui/mounts/"); ok {
 		// The token cannot see the mount, so the API path is unknown, and every capability is denied for the same reason.
-		flags, path = "", hidden
+		flags, path = nil, hidden
 		if c.Given("mount") && len(c.Args) > 0 {
 			path = CleanPath(hidden + "/" + c.Args[0])
 		}
 	} else if path == "sys/access/explain-self" {
 		return err
 	}
-	return WithNextCommand(c, err, "To see why, run:", strings.TrimSpace("policy explain "+flags), path)
+	return WithNextCommand(c, err, "To see why, run:", "policy explain", path, flags...)
 }
 
 // requestCapability is the capability to explain for a request. The client cannot tell whether a write needed create,

@@ -136,7 +136,10 @@ func SuggestType(err error, typed, types string) error {
 	}
 
 	if meant := similarNames(typed, names); meant != nil {
-		return fmt.Errorf("%s\n\nDid you mean %s?", cause, strings.Join(meant, " or "))
+		if cause != text {
+			err = errors.New(cause)
+		}
+		return fmt.Errorf("%w\n\nDid you mean %s?", err, strings.Join(meant, " or "))
 	}
 	return fmt.Errorf("%w\n\nBuilt-in types: %s", err, types)
 }

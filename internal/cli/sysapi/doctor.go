@@ -45,8 +45,10 @@ func FetchReport(ctx context.Context, client *api.Client) (doctor.Report, error)
 		err = errors.New("the response has no report; omit -wrap-ttl, and check the address")
 	}
 
-	advice := strings.Replace(cli.Hint(err), "\n\n", ". ", 1)
-	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error() + advice)}
+	o := doctor.Outage{Address: client.Address(), Err: errors.New(err.Error())}
+	if hint := cli.Hint(err); hint != "" {
+		o.Err = fmt.Errorf("%v. %s", err, hint)
+	}
 	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
 		describeRefusal(ctx, client, refused, header, &o)
 	}

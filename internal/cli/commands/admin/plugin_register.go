@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"net/http"
 
@@ -93,7 +92,7 @@ Removes one version of a plugin from the catalog. The command succeeds even if t
 
 				// The read only improves the message, so continue if the token may only delete.
 				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
-				if resp, ok := errors.AsType[*api.ResponseError](err); ok && resp.StatusCode == http.StatusNotFound {
+				if cli.IsStatus(err, http.StatusNotFound) {
 					c.Printf("Nothing to remove: the catalog has no %s plugin %q with version %q", kind, name, version)
 					return nil
 				}

@@ -270,7 +270,7 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 
 	for _, snapshot := range older {
 		if _, err := s.planAndApply(ctx, snapshot, recoverOrReport); err != nil {
-			return cli.Responsef("Older snapshots may have more missing paths. %v", err)
+			return cli.Responsef("%s", s.call.ErrorText(cli.Responsef("Older snapshots may have more missing paths. %w", err)))
 		}
 	}
 	return nil

@@ -55,7 +55,7 @@ func runBackup(ctx context.Context, c *cli.Call, client *api.Client) (err error)
 	}
 
 	results := make([]backupResult, len(names))
-	var failures []error
+	var failures []string
 	for i, name := range names {
 		results[i].Name = name
 		secret, err := client.Logical().WriteWithContext(ctx, sysapi.SnapshotAutoPath+"run/"+name, nil)
@@ -66,7 +66,7 @@ func runBackup(ctx context.Context, c *cli.Call, client *api.Client) (err error)
 		results[i].URL, err = backupURL(secret, err)
 		if err != nil {
 			results[i].Error = err.Error()
-			failures = append(failures, cli.APIError("Error backing up with the schedule "+name, err))
+			failures = append(failures, c.ErrorText(cli.APIError("Error backing up with the schedule "+name, err)))
 			continue
 		}
 
@@ -74,11 +74,11 @@ func runBackup(ctx context.Context, c *cli.Call, client *api.Client) (err error)
 		c.Warnings(secret.Warnings)
 	}
 
-	if !c.IsTable() {
-		failures = append(failures, c.Print(results, nil))
+	if err := c.Print(results, func() string { return "" }); err != nil {
+		failures = append(failures, err.Error())
 	}
-	if err := errors.Join(failures...); err != nil {
-		return cli.Responsef("%v", err)
+	if failures != nil {
+		return cli.Responsef("%s", strings.Join(failures, "\n"))
 	}
 	return nil
 }

@@ -157,8 +157,7 @@ func loadScheduled(ctx context.Context, c *cli.Call, client *api.Client, schedul
 // unloadSnapshot cleans up a snapshot that this command loaded, even after an interrupt.
 func unloadSnapshot(ctx context.Context, c *cli.Call, client *api.Client, id string) {
 	if _, err := client.Sys().RaftUnloadSnapshotWithContext(context.WithoutCancel(ctx), id); err != nil {
-		c.Warn(
-			fmt.Sprintf("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %v", id, err))
+		c.WarnOf(cli.Responsef("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %w", id, err))
 	}
 }
 

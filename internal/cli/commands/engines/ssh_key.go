@@ -3,7 +3,6 @@ package engines
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -99,8 +98,7 @@ func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, p
 	path := s.mount + "/sign/" + s.role
 
 	secret, err := client.Logical().WriteWithContext(ctx, path, body)
-	respErr, ok := errors.AsType[*api.ResponseError](err)
-	if ok && respErr.StatusCode == http.StatusBadRequest && strings.Contains(respErr.Error(), "extension") {
+	if e := cli.Explain(err); e.Status == http.StatusBadRequest && e.HasReason("extension") {
 		delete(body, "extensions")
 		secret, err = client.Logical().WriteWithContext(ctx, path, body)
 	}

@@ -35,8 +35,8 @@ func affectsAllPaths(err error) bool {
 }
 
 func isPathDenied(err error) bool {
-	response, ok := errors.AsType[*api.ResponseError](err)
-	return ok && response.StatusCode == http.StatusForbidden && !strings.Contains(strings.Join(response.Errors, " "), "invalid token")
+	e := cli.Explain(err)
+	return e.Status == http.StatusForbidden && !e.HasReason("invalid token")
 }
 
 // kvErrorLine returns err as one line of a report.

@@ -70,5 +70,5 @@ func withRootFallback(client *api.Client, send func(*api.Client) error) error {
 
 // isTokenRejected distinguishes an unknown or expired token from one that lacks a permission.
 func isTokenRejected(err error) bool {
-	return cli.IsStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "invalid token")
+	return cli.IsStatus(err, http.StatusForbidden) && cli.Explain(err).HasReason("invalid token")
 }

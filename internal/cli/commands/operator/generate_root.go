@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
-	"errors"
 	"flag"
 	"math/big"
 	"net/http"
@@ -245,8 +244,7 @@ func submitQuorums(ctx context.Context, client *api.Client, shares []string, st 
 	var firstErr error
 	for _, quorum := range quorums {
 		err := cli.RequestJSON(ctx, client, http.MethodPut, "sys/generate-root/attempt", map[string]any{"keys": quorum}, st)
-		refused, ok := errors.AsType[*api.ResponseError](err)
-		if !ok || refused.StatusCode != http.StatusBadRequest {
+		if !cli.IsStatus(err, http.StatusBadRequest) {
 			return quorum, err
 		}
 		firstErr = cmp.Or(firstErr, err)

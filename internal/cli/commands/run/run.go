@@ -399,7 +399,7 @@ func (r *runner) revokeLeases() {
 			if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
 				printing.Lock()
 				defer printing.Unlock()
-				r.Warn(fmt.Sprintf("Could not revoke the lease for %s, so its secret may still work: %v", path, err))
+				r.WarnOf(cli.Responsef("Could not revoke the lease for %s, so its secret may still work: %w", path, err))
 			}
 		})
 	}

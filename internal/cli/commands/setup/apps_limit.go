@@ -3,14 +3,11 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/doctor"
@@ -56,7 +53,7 @@ func (s *clusterSetup) limitAppsRole(ctx context.Context) error {
 	}
 
 	if err := s.listOverlongAppsTokens(ctx, role.MaxTTL); err != nil {
-		s.Warn(cli.APIError("The tokens of the role apps were not checked", err).Error())
+		s.WarnOf(cli.APIError("The tokens of the role apps were not checked", err))
 	}
 	return nil
 }
@@ -118,7 +115,7 @@ func (s *clusterSetup) listOverlongAppsTokens(ctx context.Context, maxTTL int64)
 			}
 		}
 		err := cli.RequestJSON(ctx, s.client, http.MethodPost, "auth/token/lookup-accessor", map[string]string{"accessor": accessor}, &lookup)
-		if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusBadRequest {
+		if cli.IsStatus(err, http.StatusBadRequest) {
 			continue // it has just expired
 		}
 		if err != nil {

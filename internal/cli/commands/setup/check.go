@@ -2,14 +2,11 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/keyshare"
@@ -50,10 +47,7 @@ func (s *clusterSetup) testKitKeys(ctx context.Context) error {
 const upgradeToTest = "The server lacks that test, so upgrade it, and run this command again."
 
 // isUnknownRoute reports whether the server, such as c61b628d, lacks the route of a request.
-func isUnknownRoute(err error) bool {
-	refused, ok := errors.AsType[*api.ResponseError](err)
-	return ok && refused.StatusCode == http.StatusNotFound
-}
+func isUnknownRoute(err error) bool { return cli.IsStatus(err, http.StatusNotFound) }
 
 func (s *clusterSetup) testPassword(ctx context.Context, password string) (problem string, err error) {
 	if password == "" {

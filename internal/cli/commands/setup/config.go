@@ -2,14 +2,11 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
@@ -196,10 +193,8 @@ func (s *clusterSetup) read(ctx context.Context, path string, out any) (found bo
 		return true, nil
 	}
 
-	if refused, ok := errors.AsType[*api.ResponseError](err); ok {
-		if refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusBadRequest {
-			return false, nil
-		}
+	if cli.IsStatus(err, http.StatusNotFound, http.StatusBadRequest) {
+		return false, nil
 	}
 	return false, cli.APIError("Error reading "+path, err)
 }

@@ -279,7 +279,7 @@ func (s *clusterSetup) switchToAdmin(ctx context.Context) error {
 func (s *clusterSetup) checkSeals(ctx context.Context) error {
 	var report struct{ Data doctor.Report }
 	err := cli.RequestJSON(ctx, s.client, http.MethodGet, "sys/doctor", nil, &report)
-	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusForbidden {
+	if cli.IsStatus(err, http.StatusForbidden) {
 		return cli.Responsef("The cluster already exists, so this command needs an administrator's login in this pod:\n\n" +
 			"    vault login -method=userpass username=admin\n\n" +
 			"If the cluster has no such user yet, run vault login with a root token.\n" +

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
@@ -56,17 +58,13 @@ func isFatal(err error) bool {
 		return false
 	}
 
-	respErr, ok := errors.AsType[*api.ResponseError](err)
-	if !ok {
-		return true
-	}
-	return respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests
+	status := cli.Explain(err).Status
+	return status == 0 || status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
 }
 
 // isNotConfigured reports whether err means that a feature is not configured, or that the server has no such path.
 func isNotConfigured(err error) bool {
-	respErr, ok := errors.AsType[*api.ResponseError](err)
-	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, respErr.StatusCode)
+	return cli.IsStatus(err, http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed)
 }
 
 // listSource lists a path on the old server. If the token cannot list it, listedAll is false and the path is reported as not copied.
