@@ -94,64 +94,48 @@ func New(c Config) *Gateway {
 // Serve responds to req. Whatever it writes is durable when it returns without an error. If a request fails after
 // it may have had an effect, the error is a *PartialError. After storage.ErrNotLeader another node may repeat the request.
 func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
-	start := time.Now()
-	var wasRefused func() bool
-	if g.trial {
-		ctx, wasRefused = egress.Track(ctx)
-	}
+	ctx, x := g.newExchange(ctx, req)
 
-	effects := &storage.Effects{Context: ctx}
-	ctx = effects
-	do, rec := g.serveOnce, &requestAudit{auditor: g.auditor}
-	if helpAsked(req) {
-		do = g.admission.help
-	}
 	var resp *Response
 	err := g.locks.retry(ctx, req, func() (err error) {
 		defer recoverPanic(g.auditor.logger, req, &err)
-		resp, err = do(ctx, req, rec)
-		return err
-	})
-	if err != nil && req.memo.Acted() {
-		err = nonRetryable(err)
-	}
-	if err == nil {
-		err = g.issuer.createSecret(ctx, resp)
-	}
-	if err == nil && resp.afterCommit != nil {
-		var warnings []string
-		limited := rec.last.Token != nil && rec.last.Token.Uses != 0
-		warnings, err = resp.afterCommit(ctx)
-		if partial, ok := errors.AsType[*PartialError](err); ok && limited {
-			partial.Failover = nil // a repetition would spend another use of the token
+		if helpAsked(req) {
+			resp, err = g.admission.help(ctx, req, x.audit)
+			return err
 		}
-		resp.Warnings, resp.Empty = append(resp.Warnings, warnings...), resp.Empty && len(warnings) == 0
-	}
-	if err == nil && resp.settled != nil && g.issuer.revoker.wakeAndPoll(ctx, resp.settled) {
-		resp.Data, resp.Empty = nil, len(resp.Warnings) == 0
+
+		v, err := g.admit(ctx, x)
+		if err != nil {
+			return err
+		}
+		resp, err = g.perform(ctx, v)
+		if err != nil {
+			return err
+		}
+		return g.commit(ctx, x, v, resp)
+	})
+
+	return g.respond(ctx, x, resp, err)
+}
+
+// exchange is the state of a request that outlasts its attempts.
+type exchange struct {
+	req        *Request
+	start      time.Time
+	audit      *requestAudit
+	effects    *storage.Effects
+	wasRefused func() bool // whether trial mode blocked a connection; nil outside a trial
+}
+
+// newExchange returns a context that records the request's effects in the exchange.
+func (g *Gateway) newExchange(ctx context.Context, req *Request) (context.Context, *exchange) {
+	x := &exchange{req: req, start: time.Now(), audit: &requestAudit{auditor: g.auditor}}
+	if g.trial {
+		ctx, x.wasRefused = egress.Track(ctx)
 	}
 
-	if g.trial && err != nil {
-		err = explainTrial(err, wasRefused())
-	} else if g.trial && effects.Committed.Load() > 0 {
-		warnOfTrial(rec.last, resp)
-	}
-
-	if err != nil {
-		resp = nil
-	}
-	defer func() { g.meter.served(start, rec.last, resp) }()
-	partial, _ := errors.AsType[*PartialError](err)
-	out, err := rec.response(ctx, resp, withProgress(err, effects))
-	if partial != nil && !errors.Is(err, partial) { // auditing withheld the error, but the next active node may still finish the request
-		err = &PartialError{Err: err, Committed: true, Failover: partial.Failover}
-	}
-	if err != nil {
-		g.issuer.queueRevocation(ctx, resp)
-	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
-		g.reads.Record(v.engReq, start)
-	}
-	return out, err
+	x.effects = &storage.Effects{Context: ctx}
+	return x.effects, x
 }
 
 // recoverPanic, when deferred, turns a handler's panic into an error, so that the audit log records how the request ended.
@@ -174,28 +158,33 @@ func callEngine(logger hclog.Logger, mountPath string, do func() error) (err err
 	return do()
 }
 
-// serveOnce makes one attempt to serve req. The audit entry precedes the commit, so that no change goes unrecorded.
-func (g *Gateway) serveOnce(ctx context.Context, req *Request, rec *requestAudit) (*Response, error) {
-	if g.standby && req.Snapshot.ID != "" { // only the active node has it
+// admit resolves the path, checks the token and policy, and audits the request, also if it is denied.
+func (g *Gateway) admit(ctx context.Context, x *exchange) (*visit, error) {
+	if g.standby && x.req.Snapshot.ID != "" { // only the active node has it
 		return nil, storage.ErrNotLeader
 	}
-	v, err := g.admission.admit(ctx, req)
-	rec.last = v
-	if g.standby && err == nil && !v.standbyCanServe() {
+
+	v, denial := g.admission.admit(ctx, x.req)
+	x.audit.last = v
+	if g.standby && denial == nil && !v.standbyCanServe() {
 		return nil, storage.ErrNotLeader
 	}
-	if err := rec.request(ctx, v, err); err != nil {
+
+	if err := x.audit.request(ctx, v, denial); err != nil {
 		return nil, err
 	}
-	if err != nil {
-		return nil, err
-	}
+	return v, denial
+}
+
+// perform runs the handler in the visit's transaction. Plugins and external handlers also commit, because their effects cannot wait.
+func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	if pluginOf(v) != nil {
 		return g.callPlugin(ctx, v)
 	}
 	if v.route.External {
 		return g.runExternalHandler(ctx, v)
 	}
+
 	if err := v.consumeTokenUse(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
@@ -203,22 +192,27 @@ func (g *Gateway) serveOnce(ctx context.Context, req *Request, rec *requestAudit
 	if err != nil {
 		return nil, g.spendAlone(ctx, v, err)
 	}
-	if err := v.runBesideHook(ctx, resp); err != nil {
-		return nil, err
+	return resp, v.runBesideHook(ctx, resp)
+}
+
+// commit stores the handler's writes. The audit entry is flushed first, so that no change goes unrecorded.
+func (g *Gateway) commit(ctx context.Context, x *exchange, v *visit, resp *Response) error {
+	if hasCommitted := pluginOf(v) != nil || v.route.External; hasCommitted {
+		return nil
 	}
-	if err := rec.flush(ctx, v.Tx); err != nil {
-		return nil, err
+
+	if err := x.audit.flush(ctx, v.Tx); err != nil {
+		return err
 	}
 	if err := g.issuer.beginAct(ctx, v, resp); err != nil {
-		return nil, err
+		return err
 	}
-	if err := v.Tx.Commit(ctx); err != nil {
-		if resp.acted != nil {
-			resp.acted()
-		}
-		return nil, err
+
+	err := v.Tx.Commit(ctx)
+	if err != nil && resp.acted != nil {
+		resp.acted()
 	}
-	return resp, nil
+	return err
 }
 
 // spendAlone spends a use of the token of a failed request, and returns cause. It discards the handler's writes.

@@ -10,9 +10,17 @@ import (
 // errTrial is a client's error, so that nothing retries the request.
 var errTrial error = &engine.Error{Kind: engine.Invalid, Text: egress.ErrBlocked.Error(), Err: egress.ErrBlocked}
 
-// explainTrial replaces an engine's advice to check the network, if trial mode caused err.
-func explainTrial(err error, wasRefused bool) error {
-	if wasRefused || errors.Is(err, egress.ErrBlocked) {
+// explainTrial returns errTrial in place of an engine's advice to check the network, if trial mode caused err.
+// It adds a warning to the response of a write.
+func (x *exchange) explainTrial(resp *Response, err error) error {
+	if err == nil {
+		if x.effects.Committed.Load() > 0 {
+			warnOfTrial(x.audit.last, resp)
+		}
+		return nil
+	}
+
+	if x.wasRefused() || errors.Is(err, egress.ErrBlocked) {
 		return errTrial
 	}
 	return err
