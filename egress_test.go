@@ -22,7 +22,7 @@ var directEgress = map[string]string{
 	"internal/cluster/listener.go":       "the cluster port has its own protocols in a trial",
 	"internal/cluster/inplace/port.go":   "a trial does not open Vault's data",
 	"internal/cluster/join":              "the configuration names the peers",
-	"internal/egress":                    "is the guard",
+	"internal/base/egress":                    "is the guard",
 	"internal/kube":                      "only InCluster bypasses the guard",
 	"internal/observe/audit":             "a trial ignores stored devices",
 	"internal/observe/metrics/push.go":   "the configuration names the sink",
@@ -36,7 +36,7 @@ var directEgress = map[string]string{
 	"internal/storage/awsauth":           "gets credentials for seals, and to read the bucket",
 	"internal/storage/bucket":            "calls egress.Check before it writes",
 	"internal/storage/seal":              "the configuration names the seals",
-	"internal/systemd":                   "the environment names the socket",
+	"internal/base/systemd":                   "the environment names the socket",
 	"settings/socket":                    "the configuration names the socket",
 }
 

@@ -36,14 +36,14 @@ type area struct {
 // unranked lists the areas; the first that a package is within counts.
 func unranked() []area {
 	return []area{
-		{"internal/cli", []string{"internal/cli", "internal/atomicfile", "internal/tempfile", "internal/accessreport", "internal/doctor", "internal/health", "internal/reconnect", "internal/timing", "internal/agent/child", "internal/agent/trust", "internal/storage/snapshot", "internal/storage/bucket", "internal/backup/offsite", "internal/storage/vaultstorage", "internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "operator/eventstream", "operator/throttle", "engine/transit/keywrap", "engine/kv/mergepatch", "usertext"}}, // it is a client: the API is all it may know, and the forms of a snapshot and of a wrapped key
-		{"internal/agent", []string{"internal/agent", "internal/systemd", "internal/tcpport", "internal/atomicfile", "internal/reconnect", "internal/timing", "internal/observe/httplog", "internal/observe/metrics", "operator/eventstream", "operator/throttle", "settings", "usertext"}},                                                                                                                                                                                                                                                                       // a client too
+		{"internal/cli", []string{"internal/cli", "internal/base/atomicfile", "internal/base/tempfile", "internal/accessreport", "internal/doctor", "internal/observe/health", "internal/base/reconnect", "internal/base/timing", "internal/agent/child", "internal/agent/trust", "internal/storage/snapshot", "internal/storage/bucket", "internal/backup/offsite", "internal/storage/vaultstorage", "internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "operator/eventstream", "operator/throttle", "engine/transit/keywrap", "engine/kv/mergepatch", "usertext"}}, // it is a client: the API is all it may know, and the forms of a snapshot and of a wrapped key
+		{"internal/agent", []string{"internal/agent", "internal/base/systemd", "internal/base/tcpport", "internal/base/atomicfile", "internal/base/reconnect", "internal/base/timing", "internal/observe/httplog", "internal/observe/metrics", "operator/eventstream", "operator/throttle", "settings", "usertext"}},                                                                                                                                                                                                                                                                       // a client too
 		{"internal/csi", []string{"internal/csi", "internal/agent", "internal/kube", "settings", "usertext"}}, // and so are the programs for volumes
-		{"internal/injector", []string{"internal/injector", "internal/agent/config", "internal/kube", "internal/timing", "internal/observe/httplog", "settings", "usertext"}},
+		{"internal/injector", []string{"internal/injector", "internal/agent/config", "internal/kube", "internal/base/timing", "internal/observe/httplog", "settings", "usertext"}},
 		{"api", []string{"api"}},
-		{"operator", []string{"operator", "api", "internal/accessreport", "internal/reconnect", "internal/timing", "internal/templatelimit", "usertext"}},
+		{"operator", []string{"operator", "api", "internal/accessreport", "internal/base/reconnect", "internal/base/timing", "internal/base/templatelimit", "usertext"}},
 		{"config", []string{"config"}},
-		{"cmd/strongroom-operator", []string{"operator", "api", "config", "internal/timing"}},
+		{"cmd/strongroom-operator", []string{"operator", "api", "config", "internal/base/timing"}},
 		{"ui", []string{"ui"}},
 		{"build", []string{"build"}},
 		{"cmd", []string{""}},

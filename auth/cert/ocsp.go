@@ -18,8 +18,8 @@ import (
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/egress"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/egress"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // responder is an OCSP server on loopback. It builds each response by calling the sign field. If sign is nil, the status

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

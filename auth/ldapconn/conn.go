@@ -13,7 +13,7 @@ import (
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 // MaxBytes limits what a directory may send on one connection.

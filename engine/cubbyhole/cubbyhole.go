@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/minjson"
+	"github.com/strongroom/strongroom/internal/base/minjson"
 )
 
 // maxData is the most bytes of JSON one value may have.

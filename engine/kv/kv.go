@@ -28,7 +28,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/minjson"
+	"github.com/strongroom/strongroom/internal/base/minjson"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
-	"github.com/strongroom/strongroom/internal/templatelimit/templatelimittest"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit/templatelimittest"
 )
 
 func TestEveryFunctionIsBounded(t *testing.T) { templatelimittest.Walk(t, limit, functions) }

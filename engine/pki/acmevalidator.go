@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 const (

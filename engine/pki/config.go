@@ -11,8 +11,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // configPlace is the one record of all settings, and of what issuers and keys there

@@ -10,7 +10,7 @@ import (
 	"github.com/ryanuber/go-glob"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 // role is what certificates may be issued, and as what. It is stored in the form of

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 const (

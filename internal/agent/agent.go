@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/internal/agent/render"
 	"github.com/strongroom/strongroom/internal/agent/session"
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 

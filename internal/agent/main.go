@@ -16,7 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/render"
-	"github.com/strongroom/strongroom/internal/systemd"
+	"github.com/strongroom/strongroom/internal/base/systemd"
 	"github.com/strongroom/strongroom/settings/logs"
 	"github.com/strongroom/strongroom/usertext/spelling"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/usertext"
 )
 

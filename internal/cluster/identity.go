@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 

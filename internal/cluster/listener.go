@@ -18,9 +18,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/base/tcpport"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/tcpport"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // The protocols a connection may carry, named in the TLS handshake (ALPN).

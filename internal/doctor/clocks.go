@@ -3,7 +3,7 @@ package doctor
 import (
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // MaxSkew is the difference between two nodes' clocks that causes a warning.

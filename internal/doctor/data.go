@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 const (

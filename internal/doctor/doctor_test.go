@@ -10,7 +10,7 @@ import (
 
 	"github.com/shirou/gopsutil/v4/disk"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 func healthy(nodes int) Facts {

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // Facts is what the active node has found out about its cluster.

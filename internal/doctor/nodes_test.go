@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 func TestOneCauseGivesOneFinding(t *testing.T) {

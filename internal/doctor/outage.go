@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // Outage is what anyone can learn from a node that cannot serve the report. Such a node cannot check a token either.

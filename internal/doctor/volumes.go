@@ -1,6 +1,6 @@
 package doctor
 
-import "github.com/strongroom/strongroom/internal/health"
+import "github.com/strongroom/strongroom/internal/observe/health"
 
 const volumeRunbook = "docs/operations/nodes.md#a-volume-is-stalled-or-read-only"
 

@@ -18,11 +18,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/injector/patch"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
-	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/settings/logs"
 )
 

@@ -23,8 +23,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/egress"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/egress"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 // maxCalls bounds the calls that wait for one instance, so that a plugin that hangs cannot fill the server's memory.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
@@ -202,7 +202,7 @@ func (p *Pool) watchHealth(w *worker, c Command) {
 		select {
 		case <-w.ctx.Done():
 			return
-		case <-clocktick.Next(p.timeouts.Ping):
+		case <-timing.NextTick(p.timeouts.Ping):
 		}
 
 		ctx, cancel := context.WithTimeout(w.ctx, p.timeouts.Hung)

@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/lockout"
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"

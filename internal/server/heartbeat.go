@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
 	"github.com/strongroom/strongroom/settings"
 )
 

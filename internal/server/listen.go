@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/strongroom/strongroom/internal/tcpport"
+	"github.com/strongroom/strongroom/internal/base/tcpport"
 	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )

@@ -19,8 +19,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/systemd"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/join"
@@ -38,7 +39,6 @@ import (
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
-	"github.com/strongroom/strongroom/internal/systemd"
 	"github.com/strongroom/strongroom/settings/logs"
 	"github.com/strongroom/strongroom/ui"
 	"github.com/strongroom/strongroom/usertext"
@@ -246,7 +246,7 @@ func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
 				return nil
 			}
 			return err
-		case <-clocktick.Next(certificatesEvery):
+		case <-timing.NextTick(certificatesEvery):
 			for _, c := range s.certs {
 				s.reloaded(c.Follow())
 			}

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing/builddate"
+	"github.com/strongroom/strongroom/internal/base/timing/builddate"
 )
 
 // sourceVersion is the version of a build without git. make bump updates it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 

@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/usertext"
 )
 

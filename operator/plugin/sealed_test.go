@@ -3,7 +3,7 @@ package plugin
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 )
 
 func TestPluginLeavesASealedPod(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )

@@ -9,7 +9,7 @@ import (
 	texttemplate "text/template"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/templatelimit/templatelimittest"
+	"github.com/strongroom/strongroom/internal/base/templatelimit/templatelimittest"
 )
 
 func renderWith(budget *budget, text string) error {

@@ -9,8 +9,8 @@ import (
 	texttemplate "text/template"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
-	"github.com/strongroom/strongroom/internal/templatelimit/templatelimittest"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit/templatelimittest"
 )
 
 // usedCPU is a stopwatch that stands still.

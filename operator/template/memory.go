@@ -8,7 +8,7 @@ import (
 	"time"
 	"weak"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 const (

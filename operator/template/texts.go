@@ -10,7 +10,7 @@ import (
 	"strings"
 	texttemplate "text/template"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 // texts is what a template may do with text, under the names that Helm's users know.

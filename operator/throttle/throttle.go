@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // Policy limits how often one action repeats. A repeat is early if it is requested less than Quiet after the previous one. The first Burst

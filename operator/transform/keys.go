@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/operator/condition"
 )
 

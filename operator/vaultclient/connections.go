@@ -17,7 +17,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/usertext"
 )

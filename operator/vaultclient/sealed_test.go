@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/denial"
 	"github.com/strongroom/strongroom/operator/eventstream"
 )

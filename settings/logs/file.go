@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
 
 // Rotation says when the log file is rotated

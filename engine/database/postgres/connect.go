@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 // The driver keeps some rows, and every parameter that the peer reports. So the limit applies to a connection's whole life.

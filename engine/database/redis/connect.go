@@ -17,7 +17,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/usertext"
 )
 

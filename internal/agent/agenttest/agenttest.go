@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // Duration is how long a test should run a client while the server injects a Fault. The Fault's MaxLogins and MaxSecrets

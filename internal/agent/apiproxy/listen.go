@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/tcpport"
+	"github.com/strongroom/strongroom/internal/base/tcpport"
 	"github.com/strongroom/strongroom/settings/socket"
 	"github.com/strongroom/strongroom/usertext"
 )

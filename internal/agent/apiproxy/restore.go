@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 const recordPrefix = "answer/"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // maxRetryBodySize is the size of the largest request body that is buffered for retries.

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
 )
 
 func TestProxyLeavesASealedPod(t *testing.T) {

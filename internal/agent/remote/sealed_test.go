@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 )
 
 // Each agent, whether standalone or an injected sidecar, has its own connections. All CSI volumes on a node share one connection pool.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 

@@ -10,7 +10,7 @@ import (
 	"text/template"
 
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/settings"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/atomicfile"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // writeAttempts is how many times writing a file must fail before exit_on_retry_failure stops the agent.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
 
 // writtenPath matches the literal paths of writeToFile. A computed path is unknown until the template has its certificate.

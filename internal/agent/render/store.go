@@ -22,7 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 

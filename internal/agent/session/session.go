@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/diskcache"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/usertext"
 )
 

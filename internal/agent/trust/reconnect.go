@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 )
 
 // Reconnect makes clients that use c drop their connections when the server is sealed. Call it after setting the address and TLS

@@ -13,9 +13,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // attempt stores one snapshot in the plan's bucket or directory.

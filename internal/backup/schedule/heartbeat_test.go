@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
 )
 
 // heartbeatNode checks the bucket as the doctor does.

@@ -9,10 +9,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -90,7 +89,7 @@ func (s *Scheduler) MarkMoves(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(time.Second):
+		case <-timing.NextTick(time.Second):
 		}
 
 		version, _ := s.config.Store.Version(ctx, LocationsKey) // markOnce fails too

@@ -14,10 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // MonitorMaxAge is the maxAge of Rehearse for callers that poll. It keeps an idle plan within providers' free requests.
@@ -155,7 +155,7 @@ func (r *rehearser) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case done = <-r.requests:
-		case <-clocktick.Next(10 * time.Second):
+		case <-timing.NextTick(10 * time.Second):
 		}
 
 		last := r.downloaded.Load()

@@ -14,7 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
@@ -110,7 +110,7 @@ func (s *Scheduler) run(ctx context.Context) {
 			}
 			return
 		case <-s.wake:
-		case <-clocktick.Next(time.Second):
+		case <-timing.NextTick(time.Second):
 		}
 
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {

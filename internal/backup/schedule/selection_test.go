@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Status is the stored state of a plan.

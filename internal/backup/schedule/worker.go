@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/offsite"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -76,7 +76,7 @@ func (w *worker) run(ctx context.Context) {
 		case r := <-w.resumes:
 			w.serveResume(ctx, r)
 		case <-w.wake:
-		case <-clocktick.Next(time.Second):
+		case <-timing.NextTick(time.Second):
 		}
 	}
 }

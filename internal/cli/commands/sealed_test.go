@@ -3,7 +3,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // DoctorExitError returns the exit code for a report's status.

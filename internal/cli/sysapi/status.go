@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // FetchStatus is the answer of sys/seal-status, with what the stock client does not know.

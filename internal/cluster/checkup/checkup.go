@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/health"
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )

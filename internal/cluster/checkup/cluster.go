@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // collectFacts gathers the facts of the whole cluster. The network checks run concurrently.

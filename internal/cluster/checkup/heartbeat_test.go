@@ -3,7 +3,7 @@ package checkup
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/heartbeat"
+	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
 )
 
 func TestNoHeartbeatInTrialOrDevelopment(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )

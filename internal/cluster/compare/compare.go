@@ -14,11 +14,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // compareRoute is where a member asks the leader for a comparison, on the cluster port.
@@ -102,7 +101,7 @@ func (c *Comparer) serveRequest(_ context.Context, _ rpc.Request[rpc.None]) (rpc
 
 // Run compares until ctx is done.
 func (c *Comparer) Run(ctx context.Context) {
-	for timing.Sleep(ctx, clocktick.Until(tick)) {
+	for timing.Sleep(ctx, timing.UntilTick(tick)) {
 		m := c.node.Member()
 		if m == nil {
 			continue

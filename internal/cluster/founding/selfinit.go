@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // peerGrace is how long a node that initializes itself waits for a minority of its peers, which may be starting too.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
 
 // NodeID returns the node ID that this server stored. If there is none, NodeID returns the ID that Vault stored. It returns "" if

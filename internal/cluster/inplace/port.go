@@ -17,9 +17,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/tcpport"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
-	"github.com/strongroom/strongroom/internal/tcpport"
 )
 
 // Until a node is in the new cluster, it serves the in-place import protocol on its cluster port. Peers connect to the address

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // An invitation expires after renewalMisses consecutive polls fail to renew it.

@@ -22,6 +22,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -29,7 +30,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Target is a node that may know the cluster to join.

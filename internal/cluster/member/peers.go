@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage/autopilot"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )

@@ -9,10 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // announceTimeout limits one announcement, including the receiver's checks.
@@ -38,7 +37,7 @@ func (a *Addresses) Warning() string {
 
 // Run announces this node's address whenever the other members may not know it, until ctx is done.
 func (a *Addresses) Run(ctx context.Context) {
-	for timing.Sleep(ctx, clocktick.Until(maintenanceInterval)) {
+	for timing.Sleep(ctx, timing.UntilTick(maintenanceInterval)) {
 		err := a.reconcile(ctx, a.roster.node.Member())
 		if ctx.Err() != nil {
 			return

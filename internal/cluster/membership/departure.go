@@ -14,12 +14,12 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // A member leaves (docs/adr/0004) by asking the leader to remove it before it stops. It asks over the cluster

@@ -14,12 +14,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -154,7 +153,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 	for ctx.Err() == nil {
 		self := m.Roster.node.Member()
 		if self == nil || self.Port == nil {
-			timing.Sleep(ctx, clocktick.Until(trustSyncInterval))
+			timing.Sleep(ctx, timing.UntilTick(trustSyncInterval))
 			continue
 		}
 
@@ -167,7 +166,7 @@ func (m *Membership) SyncTrust(ctx context.Context) {
 		select {
 		case <-written:
 			timing.Sleep(ctx, trustSyncInterval)
-		case <-clocktick.Next(maintenanceInterval):
+		case <-timing.NextTick(maintenanceInterval):
 		case <-ctx.Done():
 		}
 	}
@@ -178,7 +177,7 @@ func (m *Membership) RunMaintenance(ctx context.Context) {
 	defer m.Autopilot.stop()
 
 	var idle caState
-	for timing.SleepOrWake(ctx, clocktick.Until(maintenanceInterval), m.wake) {
+	for timing.SleepOrWake(ctx, timing.UntilTick(maintenanceInterval), m.wake) {
 		self := m.Roster.node.Member()
 		if self == nil || self.Port == nil {
 			continue

@@ -7,12 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/core/clock"
-	"github.com/strongroom/strongroom/internal/health"
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 const (
@@ -61,7 +60,7 @@ func (c *clockMonitor) checkSoon() {
 }
 
 func (c *clockMonitor) run(ctx context.Context) {
-	for timing.SleepOrWake(ctx, clocktick.Until(faultCheckInterval), c.wake) {
+	for timing.SleepOrWake(ctx, timing.UntilTick(faultCheckInterval), c.wake) {
 		last := c.current()
 		isSettled := last != nil && last.agrees && time.Since(last.at) < clockCheckInterval
 		if m := c.node.Member(); m != nil && !isSettled {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // stanzaRunner applies the initialize stanzas while this node is active. Node.sessionMu guards it.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/shirou/gopsutil/v4/disk"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 const (
@@ -69,7 +69,7 @@ func (f *faultMonitor) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-f.wake:
-		case <-clocktick.Next(faultCheckInterval):
+		case <-timing.NextTick(faultCheckInterval):
 		}
 
 		if m := f.node.Member(); m != nil {

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Health is the one answer to "can this node do its job?" (ADR 47).
@@ -155,7 +154,7 @@ func (n *Node) polledState(id string) member.PeerState {
 // It neither reads nor logs, so it continues if the node's loop waits for a disk.
 func (n *Node) watchHealth(ctx context.Context) {
 	var previous raftstore.Stats
-	for timing.Sleep(ctx, clocktick.Until(faultCheckInterval)) {
+	for timing.Sleep(ctx, timing.UntilTick(faultCheckInterval)) {
 		n.notifyWatchers()
 		m := n.Member()
 		if m == nil {

@@ -29,7 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"

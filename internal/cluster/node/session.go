@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/request/stale"
@@ -52,7 +52,7 @@ func (n *Node) run(ctx context.Context) {
 			return
 		case <-n.changed:
 		case <-written:
-		case <-clocktick.Next(pollInterval):
+		case <-timing.NextTick(pollInterval):
 		}
 
 		if m != nil {

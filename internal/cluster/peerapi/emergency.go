@@ -13,7 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -22,7 +23,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (

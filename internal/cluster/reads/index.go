@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // A standby serves linearizable reads with a read index: it gets the index from the leader, and waits until it has

@@ -12,9 +12,9 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/backup/changes"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 const (

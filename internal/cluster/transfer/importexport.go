@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/backup/changes"
 	"github.com/strongroom/strongroom/internal/backup/schedule"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/core/namespace"
@@ -22,7 +23,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.

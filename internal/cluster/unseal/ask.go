@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // askPeers asks peers to unseal this node whenever it is sealed, unless it was sealed on purpose. It runs until ctx is done.
@@ -28,7 +27,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(pollInterval(u.node.Member())):
+		case <-timing.NextTick(pollInterval(u.node.Member())):
 		}
 
 		m := u.node.Member()

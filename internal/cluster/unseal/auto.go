@@ -5,10 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // How often a sealed node checks whether it can unseal itself, and its longest pause after a failed attempt.
@@ -35,7 +34,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(pollInterval(u.node.Member())):
+		case <-timing.NextTick(pollInterval(u.node.Member())):
 		}
 
 		in := u.currentInput()

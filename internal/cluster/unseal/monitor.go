@@ -9,12 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Pauses between the checks of one seal. After a failure the pause doubles, from the first to the longest.
@@ -148,7 +147,7 @@ func (s *sealManager) monitor(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case staleBefore = <-s.recheck:
-		case <-clocktick.Next(pollInterval(in.member)):
+		case <-timing.NextTick(pollInterval(in.member)):
 		}
 	}
 }

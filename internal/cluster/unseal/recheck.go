@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Recheck has the monitor check the healthy seals that it last checked before since, and waits for that until ctx is done.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -130,13 +130,13 @@ type Job func(ctx context.Context) (int, error)
 
 // Run does jobs every second, and when woken, until ctx ends; it logs failures.
 func Run(ctx context.Context, logger hclog.Logger, woken <-chan struct{}, jobs map[string]Job) {
-	next := clocktick.Next(time.Second)
+	next := timing.NextTick(time.Second)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-next:
-			next = clocktick.Next(time.Second) // before the jobs: after long ones, a backlog must not wait
+			next = timing.NextTick(time.Second) // before the jobs: after long ones, a backlog must not wait
 		case <-woken:
 		}
 		for name, job := range jobs {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/internal/core/identity"
-	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 const (

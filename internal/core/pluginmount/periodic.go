@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/pluginhost"
@@ -24,7 +24,7 @@ func (h *Host) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(time.Minute):
+		case <-timing.NextTick(time.Minute):
 		}
 	}
 }

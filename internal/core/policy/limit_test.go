@@ -7,7 +7,7 @@ import (
 	"text/template"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/templatelimit/templatelimittest"
+	"github.com/strongroom/strongroom/internal/base/templatelimit/templatelimittest"
 )
 
 func TestEveryListFilterFunctionIsBounded(t *testing.T) {

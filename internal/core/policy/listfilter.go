@@ -8,7 +8,7 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 const (

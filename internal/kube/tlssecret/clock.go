@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing/builddate"
+	"github.com/strongroom/strongroom/internal/base/timing/builddate"
 )
 
 // The clock may be wrong, and on a single machine the API server shares it. So the validity of a new certificate

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/kube"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Keys of the Secrets. The first three are of type kubernetes.io/tls, in NAME; NAME-ca holds all authorities under caKey, and their keys.

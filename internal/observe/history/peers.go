@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // Peers keeps a copy of each other member's history, so that it outlives that member. Times stay in the member's own clock.
@@ -108,7 +108,7 @@ func (r *Recorder) Poll(ctx context.Context, collect func()) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-clocktick.Next(period):
+			case <-timing.NextTick(period):
 			}
 		}
 		collect()

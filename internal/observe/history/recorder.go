@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
@@ -89,7 +89,7 @@ func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-clocktick.Next(r.interval):
+		case <-timing.NextTick(r.interval):
 		}
 
 		// A timer can fire slightly early by the wall clock, and so fire twice for one interval.

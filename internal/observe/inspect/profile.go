@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // ErrProfile: there is no such profile, or it cannot be made now.

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-bexpr/grammar"
 	"github.com/ryanuber/go-glob"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 // The limits of what a subscriber may ask.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/token"
-	"github.com/strongroom/strongroom/internal/egress"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (

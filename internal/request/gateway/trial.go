@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 // errTrial is a client's error, so that nothing retries the request.

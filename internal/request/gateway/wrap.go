@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/minjson"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/core/token"
-	"github.com/strongroom/strongroom/internal/minjson"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

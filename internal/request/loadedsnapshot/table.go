@@ -8,7 +8,7 @@ import (
 	"os"
 	"sort"
 
-	"github.com/strongroom/strongroom/internal/tempfile"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 )
 
 // indexEntrySize is the size of an index entry: the record's offset (8 bytes), and the lengths of its key and value (4 each).

@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/takeover"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // APIVersion is the Vault version whose API this server implements. Clients check it, and avoid newer features.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // deadline is a lazy context.WithDeadline. It starts its timer only when something waits on it, which most

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
-	"github.com/strongroom/strongroom/internal/health"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 

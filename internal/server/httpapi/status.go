@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )

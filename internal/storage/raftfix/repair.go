@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // The pause between two repairs of one follower doubles within these bounds, because each reads all data.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/strongroom/strongroom/internal/timing"
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // abstainTimeouts is how many heartbeat timeouts a suspect leader has for a commit, and the others then have for an election.

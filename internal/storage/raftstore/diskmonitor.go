@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/base/timing"
+	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 const (
@@ -195,7 +195,7 @@ func (d *diskMonitor) watch(ctx context.Context) {
 
 func awaitTick(ctx context.Context) bool {
 	select {
-	case <-clocktick.Next(monitorInterval):
+	case <-timing.NextTick(monitorInterval):
 		return true
 	case <-ctx.Done():
 		return false

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 

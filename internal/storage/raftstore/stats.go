@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -129,7 +129,7 @@ func (s *Store) Flush() error {
 // The first flush waits a whole period, so a node's first disk operations do not depend on the clock.
 func (s *Store) flushes() {
 	var done uint64
-	for next := time.After(flushEvery); ; next = clocktick.Next(flushEvery) {
+	for next := time.After(flushEvery); ; next = timing.NextTick(flushEvery) {
 		select {
 		case <-next:
 		case <-s.closed:

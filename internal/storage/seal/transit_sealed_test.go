@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )

@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/strongroom/strongroom/internal/tempfile"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 )
 
 // These limits bound the memory used to read a snapshot.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/test/helpers/wallclock"
 )
 

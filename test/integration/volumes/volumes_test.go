@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/health"
+	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/base/tempfile"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/tempfile"
 )
 
 // snapshotSource is the snapshot that a command reads: a file, a pipe, or a checked download.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/cli"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // rateLimitTimeout is how long one step waits for a rate limit. It outlasts a quota that is counted by the minute.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // The runners of GitHub Actions and Forgejo set these variables in jobs that may request an ID token.

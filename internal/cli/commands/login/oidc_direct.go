@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // direct logs in by a browser that may be on another machine: the provider sends it to the server, which is asked for the outcome.

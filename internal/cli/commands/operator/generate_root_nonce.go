@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/cli"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // keyWarningDelay is how long a user has to read a warning and press Ctrl-C.

@@ -20,8 +20,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/child"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/timing"
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 func Command() *cli.Command {

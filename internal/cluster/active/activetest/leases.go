@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 // Accounts fakes an external system, such as a database, whose users the engine at db/ creates and deletes.

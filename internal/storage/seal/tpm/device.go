@@ -16,8 +16,8 @@ import (
 
 	"github.com/google/go-tpm/tpm2"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (

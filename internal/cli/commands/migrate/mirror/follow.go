@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 

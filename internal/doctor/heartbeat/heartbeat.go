@@ -17,9 +17,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/clocktick"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/timing"
 )
 
 const (
@@ -106,7 +105,7 @@ func (s *Sender) Run(ctx context.Context, node Node) {
 		untilDue := s.beatIfDue(ctx, node)
 		s.published.Store(new(s.state.delivery))
 
-		if !timing.Sleep(ctx, min(untilDue, clocktick.Until(pollInterval))) {
+		if !timing.Sleep(ctx, min(untilDue, timing.UntilTick(pollInterval))) {
 			return
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/egress"
+	"github.com/strongroom/strongroom/internal/base/egress"
 )
 
 const requestTimeout = 15 * time.Second

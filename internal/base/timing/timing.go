@@ -1,4 +1,4 @@
-// Package timing has the cancellable sleep and the exponential backoff.
+// Package timing has the cancellable sleep, the exponential backoff and the ticks of periodic work.
 package timing
 
 import (
@@ -42,3 +42,13 @@ func Backoff(n int, first, limit time.Duration) time.Duration {
 func NextBackoff(previous, first, limit time.Duration) time.Duration {
 	return min(max(Backoff(1, previous, limit), first), limit)
 }
+
+// UntilTick returns the time to the next multiple of period on the clock: more than 0, and at most period.
+// Waking a process costs more than most periodic work, so all loops of a server wake at the same moments (go run ./test/bench -idle).
+func UntilTick(period time.Duration) time.Duration {
+	now := time.Now()
+	return now.Truncate(period).Add(period).Sub(now)
+}
+
+// NextTick returns a channel that receives at the next multiple of period.
+func NextTick(period time.Duration) <-chan time.Time { return time.After(UntilTick(period)) }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"text/template"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 // allocationFactor is how many times the limit one call may allocate, including garbage.

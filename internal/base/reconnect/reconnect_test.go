@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/reconnect"
-	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
+	"github.com/strongroom/strongroom/internal/base/reconnect"
+	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
 )
 
 const unsealed = `{"initialized": true, "sealed": false}`

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
 
 const limit templatelimit.Limit = 16 << 10
