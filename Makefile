@@ -91,7 +91,7 @@ demo: ## run the walkthrough on three servers and Kubernetes; KUBECONFIG=FILE us
 	@go build -ldflags '-s -w' -o bin/demo ./test/quick/demo && exec bin/demo
 
 check: vet ## run gofmt, vet, and the unit tests that need no Kubernetes
-	@.ci/gotest check -short $$(go list ./... | grep -v /test/)
+	@.ci/gotest check -short $$(go list ./... | grep -v /test/) ./test/repository
 
 test: vet ## run gofmt, vet, and all tests that need neither root nor a system package
 	.ci/gotest test ./...

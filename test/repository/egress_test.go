@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"go/ast"
@@ -6,7 +6,6 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -22,7 +21,7 @@ var directEgress = map[string]string{
 	"internal/cluster/listener.go":       "the cluster port has its own protocols in a trial",
 	"internal/cluster/inplace/port.go":   "a trial does not open Vault's data",
 	"internal/cluster/join":              "the configuration names the peers",
-	"internal/base/egress":                    "is the guard",
+	"internal/base/egress":               "is the guard",
 	"internal/kube":                      "only InCluster bypasses the guard",
 	"internal/observe/audit":             "a trial ignores stored devices",
 	"internal/observe/metrics/push.go":   "the configuration names the sink",
@@ -36,7 +35,7 @@ var directEgress = map[string]string{
 	"internal/storage/awsauth":           "gets credentials for seals, and to read the bucket",
 	"internal/storage/bucket":            "calls egress.Check before it writes",
 	"internal/storage/seal":              "the configuration names the seals",
-	"internal/base/systemd":                   "the environment names the socket",
+	"internal/base/systemd":              "the environment names the socket",
 	"settings/socket":                    "the configuration names the socket",
 }
 
@@ -133,18 +132,15 @@ func withinAny(path string, tops ...string) bool {
 
 // TestNoOtherEgress keeps trial mode complete when the server gains an engine, an auth method or a library.
 func TestNoOtherEgress(t *testing.T) {
-	text, err := os.ReadFile("ARCHITECTURE.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	layers := readLayers(string(text))
+	t.Chdir(root)
+	layers := numberRanks(serverRanks)
 	units, err := readUnits(".")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for _, u := range units {
-		if _, isServer := rank(layers, u.dir); !isServer || strings.HasSuffix(u.dir, "test") {
+		if _, isServer := rankOf(layers, u.dir); !isServer || strings.HasSuffix(u.dir, "test") {
 			continue
 		}
 		checkEgress(t, u.dir)
@@ -183,6 +179,7 @@ func checkLibraries(t *testing.T, u unit) {
 }
 
 func TestFindEgress(t *testing.T) {
+	t.Chdir(root)
 	for expression, want := range map[string]int{
 		`&net.Dialer{}`:     1,
 		`http.Get("")`:      1,

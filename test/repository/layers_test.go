@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"fmt"
@@ -8,15 +8,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 )
-
-// The ranks come from the Layers of ARCHITECTURE.md: a package of the server imports lower ranks only, never a
-// peer. What has no rank there is governed by a rule below.
 
 // unit is one package: its directory below the module's root, and what it imports.
 type unit struct {
@@ -26,30 +22,6 @@ type unit struct {
 }
 
 const module = "github.com/strongroom/strongroom/"
-
-// area is a part of the module outside the server's ranks, and the parts of the module it may import.
-type area struct {
-	dir     string
-	allowed []string
-}
-
-// unranked lists the areas; the first that a package is within counts.
-func unranked() []area {
-	return []area{
-		{"internal/cli", []string{"internal/cli", "internal/base/atomicfile", "internal/base/tempfile", "internal/accessreport", "internal/doctor", "internal/observe/health", "internal/base/reconnect", "internal/base/timing", "internal/agent/child", "internal/agent/trust", "internal/storage/snapshot", "internal/storage/bucket", "internal/backup/offsite", "internal/storage/vaultstorage", "internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "operator/eventstream", "operator/throttle", "engine/transit/keywrap", "engine/kv/mergepatch", "usertext"}}, // it is a client: the API is all it may know, and the forms of a snapshot and of a wrapped key
-		{"internal/agent", []string{"internal/agent", "internal/base/systemd", "internal/base/tcpport", "internal/base/atomicfile", "internal/base/reconnect", "internal/base/timing", "internal/observe/httplog", "internal/observe/metrics", "operator/eventstream", "operator/throttle", "settings", "usertext"}},                                                                                                                                                                                                                                                                       // a client too
-		{"internal/csi", []string{"internal/csi", "internal/agent", "internal/kube", "settings", "usertext"}}, // and so are the programs for volumes
-		{"internal/injector", []string{"internal/injector", "internal/agent/config", "internal/kube", "internal/base/timing", "internal/observe/httplog", "settings", "usertext"}},
-		{"api", []string{"api"}},
-		{"operator", []string{"operator", "api", "internal/accessreport", "internal/base/reconnect", "internal/base/timing", "internal/base/templatelimit", "usertext"}},
-		{"config", []string{"config"}},
-		{"cmd/strongroom-operator", []string{"operator", "api", "config", "internal/base/timing"}},
-		{"ui", []string{"ui"}},
-		{"build", []string{"build"}},
-		{"cmd", []string{""}},
-		{"test", []string{""}},
-	}
-}
 
 // forbidden is whether a module is not free software. Vault's api and sdk folders are modules of their own, and MPL.
 func forbidden(imported string) bool {
@@ -63,8 +35,8 @@ func within(dir, top string) bool {
 	return top == "" || dir == top || strings.HasPrefix(dir, top+"/")
 }
 
-// rank is dir's rank in layers. A package's test harness (storage/storagetest) stands between it and what is above.
-func rank(layers map[string]float64, dir string) (float64, bool) {
+// rankOf returns the rank of dir. A package's test harness, such as storage/storagetest, ranks just above that package.
+func rankOf(layers map[string]float64, dir string) (float64, bool) {
 	if r, ok := layers[dir]; ok {
 		return r, true
 	}
@@ -76,11 +48,13 @@ func rank(layers map[string]float64, dir string) (float64, bool) {
 	return r, ok
 }
 
-// owner is the engine or method folder that dir belongs to: below it, imports are its own affair.
+// owner returns the engine, auth method or group of commands that contains dir, or else dir. Imports within an owner are not checked.
 func owner(dir string) string {
-	parts := strings.SplitN(dir, "/", 3)
-	if len(parts) > 1 && (parts[0] == "engine" || parts[0] == "auth") {
-		return parts[0] + "/" + parts[1]
+	for _, parent := range []string{"engine/", "auth/", "internal/cli/commands/"} {
+		if rest, ok := strings.CutPrefix(dir, parent); ok {
+			name, _, _ := strings.Cut(rest, "/")
+			return parent + name
+		}
 	}
 	return dir
 }
@@ -99,50 +73,45 @@ func faults(units []unit, layers map[string]float64) []string {
 	return found
 }
 
-// layering are the ways u breaks the layers.
+// layering returns the ways in which u breaks the layers.
 func layering(u unit, layers map[string]float64) []string {
-	var found []string
-	areas := unranked()
 	i := slices.IndexFunc(areas, func(a area) bool { return within(u.dir, a.dir) })
-	own, ranked := rank(layers, u.dir)
-	if i < 0 && !ranked && u.dir != "." {
-		return []string{fmt.Sprintf("%s has no rank: add it to the Layers of ARCHITECTURE.md "+
-			"(right of all it imports, left of all that import it)", u.dir)}
+	own, isRanked := rankOf(layers, u.dir)
+	needsRank := i < 0 || within(u.dir, "internal/cli")
+	if needsRank && !isRanked {
+		return []string{u.dir + " has no rank: add it to ranks_test.go, after all that it imports"}
 	}
+
+	var found []string
 	for _, imported := range u.imports {
-		dir, ours := strings.CutPrefix(imported, module)
-		if !ours {
+		dir, isOurs := strings.CutPrefix(imported, module)
+		if !isOurs || owner(dir) == owner(u.dir) {
 			continue
 		}
-		if i >= 0 {
-			if !slices.ContainsFunc(areas[i].allowed, func(a string) bool { return within(dir, a) }) {
-				found = append(found, fmt.Sprintf("%s imports %s: %s/ may import only %s", u.dir, dir, areas[i].dir, strings.Join(areas[i].allowed, "/, ")+"/"))
+
+		other, hasRank := rankOf(layers, dir)
+		switch {
+		case i >= 0 && !within(dir, areas[i].dir):
+			if !slices.ContainsFunc(areas[i].allowed, func(top string) bool { return within(dir, top) }) {
+				found = append(found, fmt.Sprintf("%s imports %s: outside %s, it may import only %v", u.dir, dir, areas[i].dir, areas[i].allowed))
 			}
-			continue
-		}
-		other, known := rank(layers, dir)
-		if known && other >= own && owner(dir) != owner(u.dir) {
-			found = append(found, fmt.Sprintf("%s [%v] imports %s [%v]: a package imports lower ranks only, never a peer", u.dir, own, dir, other))
-		}
-		if !known && !within(u.dir, owner(dir)) {
-			found = append(found, fmt.Sprintf("%s [%v] imports %s, which is no part of the server", u.dir, own, dir))
+		case !needsRank:
+		case !hasRank, within(dir, "internal/cli") != within(u.dir, "internal/cli"):
+			found = append(found, fmt.Sprintf("%s imports %s, which is not part of the server", u.dir, dir))
+		case other >= own:
+			found = append(found, fmt.Sprintf("%s imports %s: a package imports lower ranks only, never a peer", u.dir, dir))
 		}
 	}
 	return found
 }
 
-// readLayers reads the ranks out of the Layers in ARCHITECTURE.md, the highest layer first. A line has folders, then
-// their packages from low to high: "a/  x, y < z" ranks a/x and a/y below a/z. A dot is the folder itself, a star every other folder in it.
-func readLayers(text string) map[string]float64 {
-	line := regexp.MustCompile(`(?m)^((?:[a-z/]+/ )+) *((?:[a-z]+|[.*])(?:(?:, | < )(?:[a-z]+|[.*]))*)(?:  |$)`)
+// numberRanks returns each package's position in ranks.
+func numberRanks(ranks []rank) map[string]float64 {
 	layers := map[string]float64{}
-	found := line.FindAllStringSubmatch(text, -1)
-	for i, m := range found {
-		for step, peers := range strings.Split(m[2], " < ") {
-			for _, name := range strings.Split(peers, ", ") {
-				for _, folder := range strings.Fields(m[1]) {
-					layers[path.Join(folder, name)] = float64((len(found)-i)*10 + step)
-				}
+	for i, r := range ranks {
+		for dir := range strings.FieldsSeq(r.dirs) {
+			for name := range strings.FieldsSeq(r.names) {
+				layers[path.Join(dir, name)] = float64(i)
 			}
 		}
 	}
@@ -203,11 +172,8 @@ func readUnits(root string) ([]unit, error) {
 }
 
 func TestLayers(t *testing.T) {
-	text, err := os.ReadFile("ARCHITECTURE.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	layers := readLayers(string(text))
+	t.Chdir(root)
+	layers := numberRanks(slices.Concat(serverRanks, cliRanks))
 	units, err := readUnits(".")
 	if err != nil {
 		t.Fatal(err)
@@ -220,13 +186,14 @@ func TestLayers(t *testing.T) {
 	}
 	for dir := range layers {
 		if path.Base(dir) != "*" && !slices.ContainsFunc(units, func(u unit) bool { return u.dir == dir }) {
-			t.Errorf("ARCHITECTURE.md lists %s, which does not exist", dir)
+			t.Errorf("ranks_test.go lists %s, which does not exist", dir)
 		}
 	}
 }
 
 // No module with a licence that is not free comes in through another one either.
 func TestModuleLicences(t *testing.T) {
+	t.Chdir(root)
 	text, err := os.ReadFile("go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -240,12 +207,7 @@ func TestModuleLicences(t *testing.T) {
 
 // The rules catch what they are for.
 func TestLayersCatchesFaults(t *testing.T) {
-	layers := readLayers(`
-internal/core/     lease < token, acl
-engine/ auth/      *                 a folder each
-engine/            .                 the contract
-internal/storage/  . < raftstore     data
-`)
+	layers := numberRanks(slices.Concat(serverRanks, cliRanks))
 	tests := []struct {
 		name, dir string
 		imports   []string
@@ -262,15 +224,21 @@ internal/storage/  . < raftstore     data
 		{"engine on its own folder", "engine/pki", []string{"github.com/strongroom/strongroom/engine/pki/acme"}, ""},
 		{"harness", "internal/storage/storagetest", []string{"github.com/strongroom/strongroom/internal/storage"}, ""},
 		{"program on a harness", "internal/storage", []string{"github.com/strongroom/strongroom/internal/storage/storagetest"}, "lower ranks only"},
-		{"operator on the server", "operator/vaultauth", []string{"github.com/strongroom/strongroom/internal/storage"}, "may import only operator/, api/"},
-		{"operator's program on the server", "cmd/strongroom-operator", []string{"github.com/strongroom/strongroom/internal/server"}, "may import only operator/, api/, config/"},
+		{"operator on the server", "operator/vaultauth", []string{"github.com/strongroom/strongroom/internal/storage"}, "outside operator,"},
+		{"operator's program on the server", "cmd/strongroom-operator", []string{"github.com/strongroom/strongroom/internal/server"}, "outside cmd/strongroom-operator,"},
 		{"operator on itself", "operator/vaultauth", []string{"github.com/strongroom/strongroom/operator/condition", "github.com/strongroom/strongroom/api/v1beta1"}, ""},
-		{"API types on the operator", "api/v1beta1", []string{"github.com/strongroom/strongroom/operator"}, "may import only api/"},
-		{"command line on internals", "internal/cli", []string{"github.com/strongroom/strongroom/internal/storage"}, "may import only internal/cli/"},
-		{"server on the operator", "internal/core/token", []string{"github.com/strongroom/strongroom/operator"}, "no part of the server"},
-		{"UI on anything", "ui", []string{"github.com/strongroom/strongroom/engine"}, "may import only ui/"},
+		{"API types on the operator", "api/v1beta1", []string{"github.com/strongroom/strongroom/operator"}, "outside api,"},
+		{"command line on internals", "internal/cli", []string{"github.com/strongroom/strongroom/internal/storage"}, "outside internal/cli,"},
+		{"group on the core", "internal/cli/commands/kv", []string{module + "internal/cli", module + "internal/cli/mfa"}, ""},
+		{"group on a group", "internal/cli/commands/kv", []string{module + "internal/cli/commands/login"}, "never a peer"},
+		{"group on a part of a group", "internal/cli/commands/kv", []string{module + "internal/cli/commands/run/mask"}, "never a peer"},
+		{"group on its own part", "internal/cli/commands/run", []string{module + "internal/cli/commands/run/mask"}, ""},
+		{"core on a group", "internal/cli", []string{module + "internal/cli/commands/run/mask"}, "lower ranks only"},
+		{"server on the CLI", "internal/server", []string{module + "internal/cli/dotenv"}, "not part of the server"},
+		{"server on the operator", "internal/core/token", []string{"github.com/strongroom/strongroom/operator"}, "not part of the server"},
+		{"UI on anything", "ui", []string{"github.com/strongroom/strongroom/engine"}, "outside ui,"},
 		{"programs and tests on anything", "cmd/strongroom", []string{"github.com/strongroom/strongroom/internal/core/token", "github.com/strongroom/strongroom/operator"}, ""},
-		{"unlisted", "internal/brandnew", nil, "add it to the Layers"},
+		{"unlisted", "internal/brandnew", nil, "has no rank"},
 		{"Vault itself", "internal/core/token", []string{"github.com/hashicorp/vault/builtin/logical/kv"}, "licence"},
 		{"Vault's operator", "test/integration/e2e", []string{"github.com/hashicorp/vault-secrets-operator/api/v1beta1"}, "licence"},
 		{"Vault's client", "internal/cli", []string{"github.com/hashicorp/vault/api", "github.com/hashicorp/vault/api/auth/kubernetes"}, ""},

@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"go/ast"
@@ -54,11 +54,7 @@ func testsOn(t *testing.T, page string) []string {
 	}
 	var named []string
 	for _, m := range testName.FindAllStringSubmatch(string(text), -1) {
-		dir := m[1]
-		if dir == "strongroom" { // the module's own folder
-			dir = "."
-		}
-		named = append(named, dir+" "+m[2])
+		named = append(named, m[1]+" "+m[2])
 	}
 	if len(named) < 30 {
 		t.Errorf("%s names %d tests", page, len(named))
@@ -68,6 +64,7 @@ func testsOn(t *testing.T, page string) []string {
 
 // Every test that the threat model and the list of features name exists, and the threat model names every test of a lesson.
 func TestThreatModelNamesItsTests(t *testing.T) {
+	t.Chdir(root)
 	promises, features := testsOn(t, "docs/reference/threat-model.md"), testsOn(t, "docs/reference/features.md")
 	there := map[string]bool{}
 	goFiles(t, func(path string, file *ast.File) {
@@ -96,6 +93,7 @@ func TestThreatModelNamesItsTests(t *testing.T) {
 // What a secret is compared with is compared in constant time: bytes.Equal stands
 // only where both sides are public.
 func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
+	t.Chdir(root)
 	public := map[string]string{
 		"engine/pki/issuer.go":                             "names of certificates' subjects",
 		"engine/pki/trust.go":                              "names of certificates' subjects",
@@ -183,6 +181,7 @@ func serverPackages(t *testing.T) map[string]bool {
 
 // The server starts no process but the configured plugins, which only internal/pluginhost runs. The agent and the command line do, so they are not checked.
 func TestServerRunsNoOtherProgram(t *testing.T) {
+	t.Chdir(root)
 	server := serverPackages(t)
 	if !server["internal/pluginhost"] {
 		t.Fatalf("the server's imports do not lead to pluginhost: %v", server)

@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"go/ast"
@@ -65,6 +65,7 @@ func anchors(page string) map[string]bool {
 
 // Every link to a file or a heading of this repository leads there.
 func TestLinksResolve(t *testing.T) {
+	t.Chdir(root)
 	all := pages(t)
 	if len(all) < 50 {
 		t.Fatalf("found %d pages only: this test no longer reads what it should", len(all))
@@ -91,6 +92,7 @@ func TestLinksResolve(t *testing.T) {
 
 // Every decision that code or docs cite by its number has a page.
 func TestDecisionsExist(t *testing.T) {
+	t.Chdir(root)
 	cited := regexp.MustCompile(`\bADR (\d+)|docs/adr/(\d{4})`)
 	seen := 0
 	check := func(path, text string) {
@@ -110,7 +112,7 @@ func TestDecisionsExist(t *testing.T) {
 		if err == nil && d.IsDir() && path != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules") {
 			return filepath.SkipDir
 		}
-		if err != nil || filepath.Ext(path) != ".go" || path == "docs_test.go" {
+		if err != nil || filepath.Ext(path) != ".go" || path == "test/repository/docs_test.go" {
 			return err
 		}
 		text, err := os.ReadFile(path)
@@ -174,6 +176,7 @@ func settings(t *testing.T) []string {
 
 // Every setting of the server has its line in the reference.
 func TestConfigurationIsDocumented(t *testing.T) {
+	t.Chdir(root)
 	text, err := os.ReadFile("docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
@@ -191,6 +194,7 @@ func TestConfigurationIsDocumented(t *testing.T) {
 
 // Every error that the docs explain is one that the programs still print, and every status of a resource is explained.
 func TestErrorsAreAsDocumented(t *testing.T) {
+	t.Chdir(root)
 	text, err := os.ReadFile("docs/operations/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
@@ -236,6 +240,7 @@ func TestErrorsAreAsDocumented(t *testing.T) {
 
 // A reader must be able to reach every page of the manual from the index, or from the list of runbooks.
 func TestIndexListsEveryPage(t *testing.T) {
+	t.Chdir(root)
 	all := pages(t)
 	for path := range all {
 		page, inManual := strings.CutPrefix(path, "docs/")

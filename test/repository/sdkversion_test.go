@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"io/fs"
@@ -13,6 +13,7 @@ import (
 
 // TestVaultSDKVersion exists because go get selects newer versions of Vault's SDK, which are not approved.
 func TestVaultSDKVersion(t *testing.T) {
+	t.Chdir(root)
 	newestApproved := semver.MustParse("v0.23.0")
 	requirement := regexp.MustCompile(`github\.com/hashicorp/vault/sdk\s+(v\S+)`)
 

@@ -1,4 +1,4 @@
-package strongroom_test
+package repository_test
 
 import (
 	"os"
@@ -9,6 +9,7 @@ import (
 
 // Go fails at the end of -fuzztime only after a rare race, so a script replays the output of go test.
 func TestFuzzScriptReportsOnlyFindings(t *testing.T) {
+	t.Chdir(root)
 	const (
 		progress   = "fuzz: elapsed: 3s, execs: 9000 (3000/sec), new interesting: 1 (total: 4)\n"
 		failure    = progress + "--- FAIL: FuzzParse (3.01s)\n"

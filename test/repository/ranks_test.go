@@ -1,0 +1,114 @@
+package repository_test
+
+// A rank is a set of packages that must not import each other.
+type rank struct {
+	dirs  string // separated by spaces
+	names string // below each of dirs; "." is the directory itself, and "*" is each unlisted subdirectory with all below it
+}
+
+// serverRanks is in ascending order: a package may import only those of earlier lines.
+var serverRanks = []rank{
+	{"ui", "."},
+	{"usertext", ". spelling"},
+	{"internal/base", "atomicfile egress minjson reconnect systemd tcpport tempfile templatelimit timing timing/builddate"},
+
+	{"internal/observe", "health"},
+	{"internal/doctor", "."},
+	{"internal/doctor", "heartbeat"},
+	{"internal/accessreport", "."},
+	{"internal/pluginhost", "pluginwire"},
+	{"internal/pluginhost", "."},
+
+	{"internal/storage", ". autopilot secret awsauth"},
+	{"internal/storage", "bucket raftfix"},
+	{"internal/storage", "barrier raftstore seal"},
+	{"internal/storage", "snapshot vaultstorage exportfile stage"},
+
+	{"internal/storage/seal", "restkms"},
+	{"internal/storage/seal", "awskms azurekeyvault gcpckms tpm kmsplugin hsmconfig"},
+
+	{"internal/backup", "changes"},
+	{"internal/backup", "offsite"},
+	{"internal/backup", "schedule"},
+
+	{"internal/kube", ". registration"},
+	{"internal/kube", "tlssecret"},
+
+	{"internal/observe", "audit httplog inspect metrics"},
+	{"internal/observe", "history"},
+
+	{"engine", "schema password nametemplate"},
+	{"engine", "."},
+	{"engine", "param takeover rotation"},
+	{"auth", "."},
+	{"auth", "ldapconn"},
+	{"engine auth", "*"},
+	{"internal/core", "clock namespace identity lockout quota lease policy passkey catalog"},
+	{"internal/core", "mount acl token oidc mfa gainedrights"},
+	{"internal/core", "pluginmount"},
+
+	{"internal/request", "call events openapi browser consumer loadedsnapshot"},
+	{"internal/request", "discovery identityapi oidcapi mfaapi stale tokenapi"},
+	{"internal/request", "accessapi"},
+	{"internal/request", "gateway sys"},
+	{"internal/request", "migrate"},
+
+	{"internal/cluster", ". wait"},
+	{"internal/cluster", "reads rpc"},
+	{"internal/cluster", "member"},
+	{"internal/cluster", "active compare declare inplace membership verify"},
+	{"internal/cluster", "ceremony join transfer"},
+	{"internal/cluster", "restore"},
+	{"internal/cluster", "unseal"},
+	{"internal/cluster", "checkup founding peerapi"},
+	{"internal/cluster", "node"},
+
+	{"settings", "."},
+	{"settings", "logs socket telemetry"},
+
+	{"internal/server", "httpapi pluginconfig"},
+	{"internal/server", "sealconfig"},
+	{"internal/server", "."},
+	{"internal/server", "diagnose"},
+}
+
+// cliRanks is the same for the CLI. The groups of commands have one rank, so none imports another.
+var cliRanks = []rank{
+	{"internal/cli", "lazyregexp"},
+	{"internal/cli", "dotenv"},
+	{"internal/cli", "."},
+	{"internal/cli", "keyshare mfa sysapi"},
+	{"internal/cli/commands", "*"},
+	{"internal/cli/commands", "."},
+}
+
+// An area is a part of the module outside the server.
+type area struct {
+	dir     string
+	allowed []string // the other parts of the module that it may import
+}
+
+// areas applies to a package through the first entry that contains it.
+var areas = []area{
+	// Clients know the API, and the formats of what they read or write without a server.
+	{"internal/cli", []string{
+		"internal/base", "usertext", "internal/accessreport", "internal/doctor", "internal/observe/health",
+		"internal/agent/child", "internal/agent/trust", "operator/eventstream", "operator/throttle",
+		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/backup/offsite",
+		"internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "engine/transit/keywrap", "engine/kv/mergepatch",
+	}},
+	{"internal/agent", []string{
+		"internal/base", "usertext", "settings", "internal/observe/httplog", "internal/observe/metrics",
+		"operator/eventstream", "operator/throttle",
+	}},
+	{"internal/csi", []string{"usertext", "settings", "internal/agent", "internal/kube"}},
+	{"internal/injector", []string{"internal/base", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},
+	{"operator", []string{"internal/base", "usertext", "api", "internal/accessreport"}},
+	{"cmd/strongroom-operator", []string{"internal/base", "operator", "api", "config"}},
+	{"api", nil},
+	{"config", nil},
+	{"ui", nil},
+	{"build", nil},
+	{"cmd", []string{""}},
+	{"test", []string{""}},
+}
