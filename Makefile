@@ -88,7 +88,7 @@ licences:
 # The demo builds the other binaries itself. go run would not pass SIGTERM on to it.
 demo: ## run the walkthrough on three servers and Kubernetes; KUBECONFIG=FILE uses your cluster, DEMO_EXIT=1 exits after it
 	@[ -e bin/demo ] || echo "compiling the demo itself: half a minute when nothing is cached"
-	@go build -ldflags '-s -w' -o bin/demo ./test/quick/demo && exec bin/demo
+	@go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
 
 check: vet ## run gofmt, vet, and the unit tests that need no Kubernetes
 	@.ci/gotest check -short $$(go list ./... | grep -v /test/) ./test/repository
@@ -211,38 +211,38 @@ export TAKEOVER_VAULT := $(abspath $(VAULT))
 takeover: ## migrate a real Vault cluster to Strongroom while clients use it; needs root; VAULT=FILE selects the binary
 	go test -tags $(ALL_TAGS) -count=1 -timeout 45m -v -run '$(RUN)' ./test/integration/takeover
 
-# Without VAULT=FILE, micromamba installs Vault. test/quick/compare/README.md explains RUN, RECORD and ACCEPTED.
+# Without VAULT=FILE, micromamba installs Vault. test/compat/compare/README.md explains RUN, RECORD and ACCEPTED.
 compare: ## send the same requests and commands to Strongroom and Vault, and print the differences; VAULT=FILE selects the binary
 	@$(MAKE) $(EACH) $(addprefix compare-,$(COMPARISONS))
 
 COMPARISONS = $(if $(RUN),$(or $(filter capabilities developer agent clients,$(RUN)),scenarios),scenarios capabilities developer agent clients)
-WITH_VAULT  = vault="$(or $(abspath $(VAULT)),$$(go run ./test/quick/compare/install))" && \
+WITH_VAULT  = vault="$(or $(abspath $(VAULT)),$$(go run ./test/compat/compare/install))" && \
 	COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"
 
 compare-scenarios:
-	@$(WITH_VAULT) go test -C test/quick/compare -tags $(ALL_TAGS) -timeout 60m -run '^Test(Compare|RecordReleases)$$/$(if $(RUN),^($(RUN))$$)'
+	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 60m -run '^Test(Compare|RecordReleases)$$/$(if $(RUN),^($(RUN))$$)'
 
 compare-capabilities:
-	@$(WITH_VAULT) go test -C test/quick/compare -tags $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'
+	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'
 
 compare-developer:
-	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree)$$' ./test/quick/compare ./internal/cli/commands/kv
+	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree)$$' ./test/compat/compare ./internal/cli/commands/kv
 
 compare-agent:
-	@$(WITH_VAULT) go test -C test/quick/compare/agent -timeout 30m
+	@$(WITH_VAULT) go test -C test/compat/compare/agent -timeout 30m
 
 compare-clients:
-	@$(WITH_VAULT) go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run '^TestExternalSecrets$$' ./test/integration/compat
+	@$(WITH_VAULT) go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run '^TestExternalSecrets$$' ./test/integration/clients
 
 # The first run builds the plugins from the module proxy. VAULT=FILE runs the same steps on that Vault.
 plugins: ## build third-party plugins, and run their documented first steps
 	VAULT="$(abspath $(VAULT))" go test -tags $(ALL_TAGS) -count=1 -timeout 60m -v -run Proof ./test/integration/plugins
 
 kubelogin: ## build kubelogin, and log in with it
-	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run TestKubelogin ./test/integration/compat
+	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run TestKubelogin ./test/integration/clients
 
 cert-manager: ## build cert-manager, and issue certificates with it; needs root
-	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run TestCertManager ./test/integration/compat
+	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -run TestCertManager ./test/integration/clients
 
 need-apt:
 	@command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null || { \

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// transitKey returns an Unwrapper that decrypts locally, using a backup of a transit key. The tests in test/integration/compat use a transit server instead.
+// transitKey returns an Unwrapper that decrypts locally, using a backup of a transit key. The tests in test/integration/clients use a transit server instead.
 func transitKey(t testing.TB, name string) Unwrapper {
 	var backup struct {
 		Policy struct {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// standIn replaces micromamba, which test/quick/demo runs for real. It logs its arguments and creates the prefix.
+// standIn replaces micromamba, which test/demo runs for real. It logs its arguments and creates the prefix.
 // While the file "fail" exists, it leaves a partial environment and fails.
 const standIn = `#!/bin/sh
 here=${0%/*}

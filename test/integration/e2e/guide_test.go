@@ -296,7 +296,7 @@ func TestGuideIsWhole(t *testing.T) {
 			t.Errorf("the guide lacks the manifest\n%s", manifest)
 		}
 	}
-	shown, err := filepath.Glob("../../quick/demo/k3s-vault/*.yaml")
+	shown, err := filepath.Glob("../../demo/k3s-vault/*.yaml")
 	if err != nil || len(shown) != 3 {
 		t.Fatalf("the demo's manifests: %v, %v", shown, err)
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
-// test/quick/compare/scenarios/pki.cli runs the checks against real servers.
+// test/compat/compare/scenarios/pki.cli runs the checks against real servers.
 
 func merged(t *testing.T, text string) (Config, []string, error) {
 	file, err := usertext.Object(text)

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+type step struct {
+	line        string
+	maps        []string
+	corrections []promise
+}
+
+// A promise is one fact that a release's output had.
+type promise struct{ release, fact string }
+
+// isPartOf reports whether p is other, or is about a field of other's object.
+func (p promise) isPartOf(other promise) bool {
+	if p.release != other.release {
+		return false
+	}
+	return p.fact == other.fact || strings.HasPrefix(p.fact, strings.TrimSuffix(other.fact, ": object")+".")
+}
+
+func (s step) isDirective() bool    { return strings.HasPrefix(s.line, "@") }
+func (s step) expectsFailure() bool { return strings.HasPrefix(s.line, "! ") }
+
+var correction = regexp.MustCompile(`^# corrects (\S+) "(.+?: \w+)" \w.+`)
+
+func loadScenarios(t *testing.T) map[string][]step {
+	files, err := filepath.Glob("scenarios/*.txt")
+	check(t, err)
+
+	scenarios := map[string][]step{}
+	for _, file := range files {
+		scenarios[strings.TrimSuffix(filepath.Base(file), ".txt")] = loadSteps(t, file)
+	}
+	return scenarios
+}
+
+func loadSteps(t *testing.T, file string) (steps []step) {
+	text, err := os.ReadFile(file)
+	check(t, err)
+
+	seen := map[string]bool{}
+	for line := range strings.SplitSeq(string(text), "\n") {
+		last := len(steps) - 1
+		switch {
+		case strings.HasPrefix(line, "# maps "):
+			steps[last].maps = strings.Fields(line)[2:]
+
+		case strings.HasPrefix(line, "# corrects "):
+			match := correction.FindStringSubmatch(line)
+			if match == nil {
+				t.Fatalf("%s: %q needs releases, a quoted fact and a reason", file, line)
+			}
+			for release := range strings.SplitSeq(match[1], ",") {
+				steps[last].corrections = append(steps[last].corrections, promise{release, match[2]})
+			}
+
+		case line == "", strings.HasPrefix(line, "#"):
+
+		case seen[line]:
+			t.Fatalf("%s repeats %q: append a comment that tells the steps apart", file, line)
+
+		default:
+			next := step{line: line}
+			seen[line] = !next.isDirective()
+			steps = append(steps, next)
+		}
+	}
+	return steps
+}

@@ -1,0 +1,63 @@
+//go:build clients
+
+package clients
+
+import "testing"
+
+func TestKVImportsEnvFiles(t *testing.T) {
+	t.Parallel()
+	const put = "vault kv put secret/a "
+	const show = " >/dev/null && vault kv get -format=env secret/a"
+	steps := []step{
+		{run: asRoot + `printf 'export B="$x y"\r\nA=1\r\n' >.env; ` + put + "@.env" + show, stdout: "A=1\nB='$x y'\n"},
+		{run: asRoot + "echo A=2 >.env.local; vault kv patch secret/a @.env.local" + show, stdout: "A=2\nB='$x y'\n"},
+		{run: asRoot + put + "@.env @.env.local B=3" + show, stdout: "A=2\nB=3\n"},
+		{run: asRoot + "bash -c '" + put + "@<(echo C=a#b)'" + show, stdout: "C='a#b'\n", stderr: "WARNING! {any}Line 1, C: {any}\n"},
+		{run: asRoot + put + "A=" + show + " | " + put + "-" + show, stdout: "A=''\n"},
+		{run: asRoot + `echo '{"A":"kept"}' >json.env; ` + put + "@json.env" + show, stdout: "A=kept\n"},
+		{run: asRoot + "cp .env a.json; " + put + "@a.json", code: 1, stderr: "{any}not JSON{any}\n"},
+		{run: asRoot + "vault write cubbyhole/a @.env", code: 1, stderr: "{any}not JSON{any}\n"},
+	}
+
+	for content, cause := range map[string]string{
+		``:                            "the input is empty",
+		`# A=1\n`:                     "only comments",
+		`aHVudGVyMg==\n`:              "may be base64",
+		`A=\nB=\n`:                    "no line has a value",
+		`-----BEGIN KEY-----\nYQ==\n`: "line 1 is not in the form",
+		`password: a=b\n`:             "line 1 is not in the form",
+		`# "note"\nA=1\nB\n`:          "line 3 is not in the form",
+		`[default]\na=b\n`:            "not JSON",
+		`{"a":"b=c",}`:                "remove the comma",
+		`// a=b\n{}`:                  "does not allow comments",
+		`null`:                        "the input is null",
+	} {
+		run := asRoot + "printf -- '" + content + "' | " + put + "-"
+		steps = append(steps, step{run: run, code: 1, stderr: "{any}" + cause + "{any}\n"})
+	}
+	startDev(t).runSteps(t, append(steps, step{run: asRoot + "vault kv get -format=env secret/a", stdout: "A=kept\n"}))
+}
+
+func TestKVExportsAllKeysOrNone(t *testing.T) {
+	t.Parallel()
+	const get = asRoot + "vault kv get -format=env "
+	startDev(t).runSteps(t, []step{
+		{run: asRoot + `echo '{"N":12345678901,"Z":null}' | vault kv put secret/a - >/dev/null`},
+		{run: asRoot + "vault kv put secret/a A=1 a-b=2 UID=3 >/dev/null"},
+		{run: get + "secret/a", code: 1, stderr: "Nothing was printed{any}\n  \"UID\": {any}\n  \"a-b\": {any}\n{any}\n"},
+		{run: get + "-version=1 secret/a", stdout: "N=12345678901\nZ=null\n", stderr: "WARNING! {any}: N, Z\n"},
+		{run: get + "-version=-1 secret/a", code: 1, stderr: "Invalid version{any}\n"},
+		{run: get + "-field=A secret/a", stdout: "A=1\n"},
+		{run: get + "-field=B secret/a", code: 1, stderr: "Field \"B\" not present in secret\n"},
+		{run: get + "-field=A secret/a >/dev/full", code: 1, stderr: "Error writing{any}\n"},
+		{run: get + "-wrap-ttl=1m secret/a", code: 1, stderr: "{any}-wrap-ttl{any}\n"},
+		{run: asRoot + "vault kv put -format=env secret/a A=1", code: 1, stderr: "Invalid output format{any}\n"},
+		{run: asRoot + "vault kv put secret/a A=literal:a B=vault:b#c C=vault:8200 >/dev/null"},
+		{run: get + "secret/a", stdout: "A=literal:a\nB='vault:b#c'\nC=vault:8200\n", stderr: "WARNING! {any}: A, B\n"},
+		{run: asRoot + "vault kv delete secret/a >/dev/null"},
+		{run: get + "secret/a", code: 2, stderr: "{any}deleted or destroyed{any}\n"},
+		{run: asRoot + "vault secrets enable -path=old kv >/dev/null && vault kv put old/a data=1 >/dev/null"},
+		{run: asRoot + "VAULT_FORMAT=env vault kv get old/a", stdout: "data=1\n"},
+		{run: get + "-version=1 old/a", code: 1, stderr: "-version needs KV version 2{any}\n"},
+	})
+}
