@@ -1,9 +1,7 @@
-// Package cli owns the command line: the names, flags, texts, layouts and exit codes of the program
-// that operators call `strongroom` or `vault`. Behaviour follows Vault's documented CLI
-// (https://developer.hashicorp.com/vault/docs/commands), so scripts written for one run on the other.
+// Package cli is the core of the command line: options, the client, prompts, output and errors. The commands are in commands/.
+// They follow Vault's documented CLI (https://developer.hashicorp.com/vault/docs/commands), so a script for one runs on the other.
 //
-// It talks to a server through github.com/hashicorp/vault/api alone, never to the server's own packages,
-// and it keeps nothing between commands but the token file and the contexts.
+// The CLI reaches a server only through the public API. Between commands, it keeps only the token file and the contexts.
 package cli
 
 import (

@@ -1,0 +1,2 @@
+// Package backup has `operator raft snapshot` and `recover`.
+package backup

@@ -1,0 +1,2 @@
+// Package engines has the commands of single secrets engines other than KV: pki, ssh and transit.
+package engines

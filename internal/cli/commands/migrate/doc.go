@@ -1,0 +1,2 @@
+// Package migrate has `operator import` and `operator export`.
+package migrate

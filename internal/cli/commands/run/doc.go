@@ -1,0 +1,2 @@
+// Package run has `run`, which gives secrets to a program, and `agent generate-config`.
+package run

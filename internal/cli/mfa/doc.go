@@ -1,0 +1,2 @@
+// Package mfa completes a login that needs a second factor.
+package mfa
