@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
-// services starts what the steps in services.mjs need, and describes it. At "control", they try logins and start Kubernetes.
+// services starts what the steps in external-services.mjs need, and describes it. At "control", they try logins and start Kubernetes.
 func services(t *testing.T, directory *ldaptest.Directory) map[string]any {
 	mysql, redis := mysqltest.New(t), redistest.New(t, redistest.Options{})
 	// The directory lets an account change only its own password, so its administrator is the bind account of static roles.

@@ -1,5 +1,5 @@
 // Who may do what: policies, tokens, entities, and the keys that work for them.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { absent, ada as login, api, both, check, concealed, enter, equal, eventually, expect, keys, narrowWindow, nodes, retype, settled, until, vault } from './lib.mjs'
 
 const text = (page) => page.getByRole('textbox', { name: 'Text of the policy' })

@@ -1,7 +1,7 @@
 // A user with few rights manages her own password and second factor.
 import { code } from './authenticator.mjs'
 import { api, both, check, equal } from './lib.mjs'
-import { inWorld, openAsAda, password as first } from './world.mjs'
+import { openAsAda, password as first, withSampleData } from './sample-data.mjs'
 
 async function openAccount(page) {
   await page.locator('.account-name').last().click()
@@ -18,7 +18,7 @@ async function changePassword(page, current, next, repeated = next) {
 }
 
 /** The user of a namespace changes her password, and not that of her namesake in the root. */
-export const password = inWorld(async () => {
+export const password = withSampleData(async () => {
   const page = await openAsAda('?namespace=staff')
   await openAccount(page)
   await changePassword(page, first, 'new one', 'new on')
@@ -39,7 +39,7 @@ async function scan(page, button) {
 }
 
 /** She sets up an app, and replaces it. Each code works once, so a second one comes from the next period. */
-export const authenticator = inWorld(async () => {
+export const authenticator = withSampleData(async () => {
   const { method_id } = (await api('POST', 'identity/mfa/method/totp', { issuer: 'Example', enable_self_enrollment: true })).data
   const page = await openAsAda()
   await openAccount(page)

@@ -1,7 +1,7 @@
 // Backups in a bucket: the form, the warning on the start page, and a node that is restored.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
+import { field } from './form-fixtures.mjs'
 import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, open, setting, settled, until } from './lib.mjs'
-import { field } from './records.mjs'
 
 export const auto = 'sys/storage/raft/snapshot-auto'
 

@@ -3,7 +3,7 @@ import { compareColumns, fillGap } from './compare.mjs'
 import { giveAccess } from './grant.mjs'
 import { absent, api, enter, equal, keys, nodes, settled } from './lib.mjs'
 import { addColleague, openPerson, removeColleague, signInAndEnrol } from './people.mjs'
-import { editValue } from './values.mjs'
+import { editValue } from './secret-values.mjs'
 
 const namespace = 'company'
 const secrets = {

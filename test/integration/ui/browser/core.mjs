@@ -1,33 +1,33 @@
 // The steps that every CI run includes: the walkthrough, and the guards against overwriting, deleting and wrong grants.
 import * as access from './access.mjs'
+import * as authMethods from './auth-methods.mjs'
 import * as compare from './compare.mjs'
-import * as destroy from './destroy.mjs'
-import * as edits from './edits.mjs'
+import * as confirmations from './confirmations.mjs'
+import * as dialogClaims from './dialog-claims.mjs'
+import * as editForms from './edit-forms.mjs'
 import * as exactNames from './exact-names.mjs'
+import * as folderList from './folder-list.mjs'
+import * as gettingStarted from './getting-started.mjs'
 import * as grant from './grant.mjs'
 import * as hard from './hard.mjs'
-import * as lists from './lists.mjs'
-import * as methods from './methods.mjs'
-import * as newcomer from './newcomer.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pkiRights from './pki-rights.mjs'
-import * as promises from './promises.mjs'
 import * as reports from './reports.mjs'
 import * as search from './search.mjs'
+import * as secretValues from './secret-values.mjs'
 import * as secrets from './secrets.mjs'
-import * as stale from './stale.mjs'
-import * as start from './start.mjs'
+import * as setup from './setup.mjs'
+import * as stalePages from './stale-pages.mjs'
 import * as untouched from './untouched.mjs'
-import * as values from './values.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
   walkthrough: [
-    ['set up and unseal three nodes', start.setUp],
+    ['set up and unseal three nodes', setup.setUp],
     ['enable an engine', secrets.enable],
   ],
-  guards: [['set up one node by the API', start.setUpByApi]],
+  guards: [['set up one node by the API', setup.setUpByApi]],
 }
 
 /** Each part has servers of its own, and runs beside the other. */
@@ -36,7 +36,7 @@ const parts = {
     ['write, read, rotate a secret', secrets.rotate],
     ['versions', secrets.versions],
     ['policies', access.policies],
-    ['auth methods and roles', methods.methods],
+    ['auth methods and roles', authMethods.enableAndConfigure],
     ['manifest', secrets.manifest],
 
     ['two editors', hard.twoEditors],
@@ -45,16 +45,16 @@ const parts = {
     ['a path that is taken', untouched.taken],
     ['copy and move', untouched.moved],
     ['move a folder', untouched.folder],
-    ['deleting the current version asks first', destroy.currentVersion],
-    ['every generated delete asks first', destroy.generatedDeletes],
-    ['deleting the SSH CA asks first', destroy.sshCA],
-    ['replacing a TOTP key asks first', destroy.totpKey],
+    ['deleting the current version asks first', confirmations.currentVersion],
+    ['every generated delete asks first', confirmations.generatedDeletes],
+    ['deleting the SSH CA asks first', confirmations.sshCA],
+    ['replacing a TOTP key asks first', confirmations.totpKey],
     ['no form overwrites a name that is taken', overwrite.everyForm],
     ['no overwrite by a token that may not read', overwrite.narrowTokens],
     ['no overwrite of policies and KV 1 secrets', overwrite.unlisted],
     ['no overwrite of an alias', overwrite.alias],
-    ['saving changes only the edited field', edits.everyForm],
-    ['saving keeps a secret that cannot be read', edits.unreadableSecret],
+    ['saving changes only the edited field', editForms.everyForm],
+    ['saving keeps a secret that cannot be read', editForms.unreadableSecret],
   ],
   // This node starts with no mount. Each step creates what it needs.
   guards: [
@@ -63,33 +63,33 @@ const parts = {
     ['give access: with few rights, in a namespace', grant.fewRights],
     ['list on a data path', grant.listing],
     ['reports: preview a policy', reports.preview],
-    ['newcomer: no lockout', newcomer.noLockout],
-    ['newcomer: no wider access', newcomer.noWiderAccess],
+    ['newcomer: no lockout', gettingStarted.noLockout],
+    ['newcomer: no wider access', gettingStarted.noWiderAccess],
     ['people: add, reset and remove', people.lifecycle],
     ['people: guards', people.guards],
     ['people: a reset before the rights have loaded', people.lateRights],
-    ['promises: an editor', promises.editor],
-    ['promises: share once', promises.share],
-    ['promises: reset, block and remove a person', promises.person],
-    ['promises: revocations', promises.revocations],
-    ['promises: deleted keys and versions', promises.copies],
-    ['promises: a copy at the version limit', promises.versionLimit],
-    ['promises: CRLs', promises.crls],
-    ['promises: an LDAP user', promises.ldapUser],
-    ['lists: details and selection', lists.selection],
+    ['promises: an editor', dialogClaims.editor],
+    ['promises: share once', dialogClaims.share],
+    ['promises: reset, block and remove a person', dialogClaims.person],
+    ['promises: revocations', dialogClaims.revocations],
+    ['promises: deleted keys and versions', dialogClaims.copies],
+    ['promises: a copy at the version limit', dialogClaims.versionLimit],
+    ['promises: CRLs', dialogClaims.crls],
+    ['promises: an LDAP user', dialogClaims.ldapUser],
+    ['lists: details and selection', folderList.selection],
     ['compare: few rights and concurrent changes', compare.guards],
-    ['a row keeps its input', values.keepInput],
-    ['a replaced version is not deleted', values.replacedVersion],
-    ['edit a row without versions', values.editUnversioned],
+    ['a row keeps its input', secretValues.keepInput],
+    ['a replaced version is not deleted', secretValues.replacedVersion],
+    ['edit a row without versions', secretValues.editUnversioned],
     ['pki: transit confirms what cannot be undone', pkiRights.transitSettings],
-    ['stale page: changed keys', stale.history],
-    ['stale page: share once', stale.share],
-    ['stale page: share once in KV 1', stale.shareUnversioned],
-    ['stale page: recover', stale.recovery],
-    ['stale page: give access', stale.grant],
-    ['stale page: reset a person', stale.reset],
-    ['stale page: remove a person', stale.removal],
-    ['restoring a version at the version limit', stale.versionLimit],
+    ['stale page: changed keys', stalePages.history],
+    ['stale page: share once', stalePages.share],
+    ['stale page: share once in KV 1', stalePages.shareUnversioned],
+    ['stale page: recover', stalePages.recovery],
+    ['stale page: give access', stalePages.grant],
+    ['stale page: reset a person', stalePages.reset],
+    ['stale page: remove a person', stalePages.removal],
+    ['restoring a version at the version limit', stalePages.versionLimit],
     ['exact names: open and delete', exactNames.secrets],
     ['exact names: grant, search and copy', exactNames.actions],
     ['exact names: other records', exactNames.records],

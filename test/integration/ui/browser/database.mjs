@@ -1,5 +1,5 @@
 // Users of a database, made, kept and given back on its pages.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { absent, api, both, check, enter, equal, expect, keys, narrowWindow, setting, settled } from './lib.mjs'
 
 const at = '/secrets/database%2F/'

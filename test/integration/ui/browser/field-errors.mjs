@@ -1,8 +1,8 @@
 // Forms have one column, and show the server's error at the field that caused it.
-import { fill, look } from './forms.mjs'
+import { each, field, openForm, submit } from './form-fixtures.mjs'
+import { fill, look } from './form-lib.mjs'
 import { api, enter, eventually, expect, keys } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
-import { each, field, openForm, submit } from './records.mjs'
 
 const role = ['/secrets/errors%2F/show/roles'], issue = ['/secrets/errors%2F/show/roles/web'], token = ['/tokens', 'tab Create a token']
 const user = ['/auth/errors/users/create'], ada = { Name: 'ada', Password: 'correct horse' }, app = { 'Common name': 'app.example.com' }

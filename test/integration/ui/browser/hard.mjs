@@ -1,7 +1,7 @@
 // The days that are not so fine.
 import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, open, settled, signIn, until, vault } from './lib.mjs'
 import { save } from './secrets.mjs'
-import { unseal } from './start.mjs'
+import { unseal } from './setup.mjs'
 
 /** Two people edit the same version: the second is shown both, and nothing of either is lost. */
 export async function twoEditors() {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { api, both, check, enter, expect, keys, nodes, open, signIn } from './lib.mjs'
-import { adaToken, inWorld } from './world.mjs'
+import { adaToken, withSampleData } from './sample-data.mjs'
 
 const secret = '/secrets/secret%2F/show/teams/payments/stripe'
 
@@ -17,7 +17,7 @@ async function run(command) {
   return (await promisify(execFile)('sh', ['-c', command], { env })).stdout
 }
 
-export const shared = inWorld(async () => {
+export const shared = withSampleData(async () => {
   await api('POST', 'team-a/secret/data/teams/payments/stripe', { data: { key: 'of-team-a' } })
   const page = await enter(keys.root, '/secrets')
   await page.getByRole('button', { name: 'Namespace root' }).click()

@@ -1,7 +1,7 @@
 // The pages of the OIDC provider. The steps play the application, with only the values that the pages show.
 import { createPublicKey, verify } from 'node:crypto'
-import { confirm } from './destroy.mjs'
-import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withNamespace } from './forms.mjs'
+import { confirm } from './confirmations.mjs'
+import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withNamespace } from './form-lib.mjs'
 import { api, check, enter, equal, eventually, expect, keys, lacksSecret, nodes } from './lib.mjs'
 
 const callback = `${nodes[0]}/ui/unwrap` // pages may not contact another origin

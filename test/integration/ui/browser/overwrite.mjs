@@ -1,7 +1,7 @@
 // "Create" never overwrites what has that name.
-import { confirm, watchWrites } from './destroy.mjs'
+import { confirm, watchWrites } from './confirmations.mjs'
+import { each, field, openForm, submit, withRecords } from './form-fixtures.mjs'
 import { api, both, check, enter, equal, keys, tokenWith } from './lib.mjs'
-import { each, field, openForm, submit, withRecords } from './records.mjs'
 import { save } from './secrets.mjs'
 
 /** Every create form refuses a name that is taken, and sends nothing. */

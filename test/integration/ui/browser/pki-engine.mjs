@@ -1,8 +1,8 @@
 // An administrator runs a CA from its pages. The API and openssl check the results.
-import { confirm, watchWrites } from './destroy.mjs'
+import { confirm, watchWrites } from './confirmations.mjs'
+import { field, submit } from './form-fixtures.mjs'
 import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksText, nodes, settled, until } from './lib.mjs'
 import { block, download, fact, factIs, newCsr, openssl, openTab, press, read, readFile, timeOf, withCa, withNamespace } from './pki-lib.mjs'
-import { field, submit } from './records.mjs'
 
 const uuid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/
 const issue = async (mount, name, ttl) => (await api('POST', `${mount}/issue/web`, { common_name: `${name}.example.com`, ttl })).data

@@ -1,8 +1,8 @@
 // A token with a single right uses it on the PKI and transit pages, without an error or a note about other rights.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
+import { field, submit } from './form-fixtures.mjs'
 import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksText, nodes, settled, tokenWith, until } from './lib.mjs'
 import { block, fact, newCsr, openssl, openTab, press, read, withCa, withNamespace } from './pki-lib.mjs'
-import { field, submit } from './records.mjs'
 
 const text = 'größer ✓'
 const base64 = Buffer.from(text).toString('base64')

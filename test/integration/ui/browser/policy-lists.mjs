@@ -1,5 +1,5 @@
 // The list of policies says what each covers and who uses it, and forms choose policies with chips.
-import { chips, click, look, withNamespace } from './forms.mjs'
+import { chips, click, look, withNamespace } from './form-lib.mjs'
 import { absent, api, axe, enter, equal, eventually, expect, keys, settled } from './lib.mjs'
 
 const rule = (path, ...capabilities) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`

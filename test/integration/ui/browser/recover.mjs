@@ -1,6 +1,6 @@
 // Secrets, folders, policies and roles come back from a snapshot, and nothing else changes.
 import { auto, planFor, watchStatus, wideAndNarrow } from './backup.mjs'
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { absent, api, both, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, setting, settled, tokenWith, until } from './lib.mjs'
 
 export const load = 'sys/storage/raft/snapshot-load'

@@ -1,8 +1,8 @@
 // Several seals: setup, health, pending changes, and the page of a node whose seals fail.
 import { appendFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { enterShare, keepAll } from './founding.mjs'
 import { absent, both, check, lacksText, open, setting, signIn } from './lib.mjs'
+import { enterShare, keepAll } from './setup-variants.mjs'
 
 /** Initializes the node with 2 of 3 shares. The pages must show `before` and `after`. */
 async function initialize(node, name, before, after) {

@@ -1,7 +1,7 @@
 // The search in the header and in a folder, and two editors of an engine that keeps no versions.
 import { absent, api, both, enter, equal, eventually, expect, keys, lacksText, settled } from './lib.mjs'
+import { openAsAda, withSampleData } from './sample-data.mjs'
 import { save } from './secrets.mjs'
-import { inWorld, openAsAda } from './world.mjs'
 
 export async function below(note) {
   await api('POST', 'sys/mounts/deep', { type: 'kv', options: { version: '1' } })
@@ -57,7 +57,7 @@ export async function plainEditors() {
 const results = (page) => page.getByRole('listbox', { name: 'Results' }).getByRole('option').evaluateAll((all) => all.map((o) => o.firstElementChild.textContent))
 
 /** Ctrl+K, typing, the arrows and Enter are enough. A phone has the field too. */
-export const header = inWorld(async () => {
+export const header = withSampleData(async () => {
   const page = await enter(keys.root, '/')
   await page.getByRole('heading', { name: 'Start', level: 1 }).waitFor()
   await page.getByRole('link', { name: 'Quotas' }).waitFor() // the shortcuts listen, and the menu knows its pages
@@ -90,7 +90,7 @@ export const header = inWorld(async () => {
 })
 
 /** The search leads from one record straight to another of the same name. A discarded password must not follow. */
-export const namesake = inWorld(async () => {
+export const namesake = withSampleData(async () => {
   await api('POST', 'sys/auth/staff', { type: 'userpass' })
   await api('POST', 'auth/staff/users/ada', { password: 'hers' })
   const page = await enter(keys.root, '/auth/userpass/users/edit/ada')

@@ -1,4 +1,4 @@
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { absent, api, both, check, concealed, enter, equal, eventually, expect, keys, open, retype, settled, until, vault } from './lib.mjs'
 
 export async function enable() {

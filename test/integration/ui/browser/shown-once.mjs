@@ -1,9 +1,9 @@
 // The UI asks before it loses a secret that is shown once, until the user has copied or downloaded it.
-import { confirm } from './destroy.mjs'
-import { click, fill, look, withMount } from './forms.mjs'
+import { confirm } from './confirmations.mjs'
+import { field, openForm } from './form-fixtures.mjs'
+import { click, fill, look, withMount } from './form-lib.mjs'
 import { absent, api, concealed, enter, eventually, expect, keys, signIn, tokenWith } from './lib.mjs'
 import { withCa } from './pki-lib.mjs'
-import { field, openForm } from './records.mjs'
 
 const leave = (page) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Policies' }).click()
 const blocksReload = (page) => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })))

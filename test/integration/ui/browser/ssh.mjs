@@ -1,9 +1,9 @@
 // The pages of the SSH engine, checked with ssh-keygen and a real sshd.
 import { join } from 'node:path'
-import { confirm, watchWrites } from './destroy.mjs'
-import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, snippet, withMount, withNamespace } from './forms.mjs'
+import { confirm, watchWrites } from './confirmations.mjs'
+import { field } from './form-fixtures.mjs'
+import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, snippet, withMount, withNamespace } from './form-lib.mjs'
 import { absent, api, check, enter, equal, eventually, expect, keys, nodes, settled } from './lib.mjs'
-import { field } from './records.mjs'
 import { keygen, newKey, newMachines, withSshd } from './sshd.mjs'
 
 /** Clicks a download button, and saves the file in `dir` under the name that the page gives it. */

@@ -2,74 +2,74 @@
 import * as access from './access.mjs'
 import * as account from './account.mjs'
 import * as audit from './audit.mjs'
+import * as authMethods from './auth-methods.mjs'
 import * as backup from './backup.mjs'
+import * as cluster from './cluster.mjs'
 import * as colleague from './colleague.mjs'
 import * as compare from './compare.mjs'
 import * as database from './database.mjs'
-import * as defaults from './defaults.mjs'
+import * as displayFormats from './display-formats.mjs'
 import * as dotenv from './dotenv.mjs'
-import * as engines from './engines.mjs'
-import * as factors from './factors.mjs'
+import * as emptyCluster from './empty-cluster.mjs'
+import * as everyPage from './every-page.mjs'
+import * as externalServices from './external-services.mjs'
 import * as fieldErrors from './field-errors.mjs'
-import * as firstDay from './firstDay.mjs'
-import * as founding from './founding.mjs'
+import * as formDefaults from './form-defaults.mjs'
+import * as generatedForms from './generated-forms.mjs'
+import * as gettingStarted from './getting-started.mjs'
 import * as hard from './hard.mjs'
 import * as health from './health.mjs'
+import * as healthCard from './health-card.mjs'
 import * as kubernetes from './kubernetes.mjs'
+import * as leastPrivilege from './least-privilege.mjs'
 import * as links from './links.mjs'
-import * as methods from './methods.mjs'
-import * as names from './names.mjs'
-import * as newcomer from './newcomer.mjs'
+import * as listSummaries from './list-summaries.mjs'
+import * as mfa from './mfa.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
-import * as operate from './operate.mjs'
-import * as ordinary from './ordinary.mjs'
 import * as outage from './outage.mjs'
 import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as policyLists from './policy-lists.mjs'
-import * as readers from './readers.mjs'
 import * as recover from './recover.mjs'
 import * as reports from './reports.mjs'
 import * as roleKeys from './role-keys.mjs'
-import * as scheduled from './scheduled.mjs'
 import * as seals from './seals.mjs'
 import * as search from './search.mjs'
+import * as searchTasks from './search-tasks.mjs'
+import * as secretReaders from './secret-readers.mjs'
+import * as secretValues from './secret-values.mjs'
 import * as secrets from './secrets.mjs'
-import * as services from './services.mjs'
+import * as setup from './setup.mjs'
+import * as setupVariants from './setup-variants.mjs'
 import * as shownOnce from './shown-once.mjs'
 import * as signin from './signin.mjs'
+import * as snapshotSchedules from './snapshot-schedules.mjs'
+import * as snapshotUnload from './snapshot-unload.mjs'
 import * as ssh from './ssh.mjs'
-import * as start from './start.mjs'
-import * as summaries from './summaries.mjs'
-import * as tasks from './tasks.mjs'
 import * as totp from './totp.mjs'
-import * as typed from './typed.mjs'
-import * as unload from './unload.mjs'
+import * as unsavedInput from './unsaved-input.mjs'
 import * as untouched from './untouched.mjs'
-import * as values from './values.mjs'
-import * as verdict from './verdict.mjs'
-import * as walk from './walk.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
-  secrets: start.setUpWithEngine,
-  administration: start.setUpWithEngine,
-  everybody: start.setUpByApi,
-  walk: start.setUpByApi,
+  secrets: setup.setUpWithEngine,
+  administration: setup.setUpWithEngine,
+  everybody: setup.setUpByApi,
+  walk: setup.setUpByApi,
 }
 
 /** Each part has servers of its own, and runs beside the others. */
 const parts = {
   secrets: [
-    ['set up with shares for owners of PGP keys', founding.encrypted],
-    ['set up with a seal that needs nobody', founding.alone],
+    ['set up with shares for owners of PGP keys', setupVariants.pgpShares],
+    ['set up with a seal that needs nobody', setupVariants.autoUnseal],
     ['several seals, with key shares', seals.withShares],
     ['several seals, without key shares', seals.withoutShares],
-    ['move to another seal', founding.moved],
-    ['take over a volume of Vault', founding.inPlace],
-    ['budget of the first page', start.budget],
-    ['budget of all pages', start.pageBudgets],
+    ['move to another seal', setupVariants.sealMigration],
+    ['take over a volume of Vault', setupVariants.inPlaceImport],
+    ['budget of the first page', setup.budget],
+    ['budget of all pages', setup.pageBudgets],
     ['tune and disable an engine', secrets.tuned],
     ['secrets of a token alone', secrets.own],
     ['metadata', secrets.metadata],
@@ -86,9 +86,9 @@ const parts = {
     ['share once', secrets.share],
     ['a token that expires under an editor', hard.expiry],
     ['a narrow policy', hard.narrow],
-    ['what is typed, in tabs', typed.tabs],
-    ['what is typed, in forms', typed.forms],
-    ['what is typed, on a sealed node', typed.sealedNode],
+    ['what is typed, in tabs', unsavedInput.tabs],
+    ['what is typed, in forms', unsavedInput.forms],
+    ['what is typed, on a sealed node', unsavedInput.sealedNode],
     ['20,000 names', hard.many],
     ['text that looks like HTML', hard.markup],
     ['keyboard alone', hard.keyboard],
@@ -102,9 +102,9 @@ const parts = {
     ['sign in by LDAP', signin.ldap],
     ['sign in by OIDC', signin.oidc],
     ['sign in by a certificate', signin.certificate],
-    ['sign in with a second factor', factors.secondFactor],
-    ['sign in with a passkey', factors.passkeys],
-    ['sign in to another application', factors.application],
+    ['sign in with a second factor', mfa.secondFactor],
+    ['sign in with a passkey', mfa.passkeys],
+    ['sign in to another application', mfa.application],
     ['nested namespaces', signin.namespaces],
     ['a token ends by its TTL', signin.ttl],
     ['renewal', signin.renewal],
@@ -114,22 +114,22 @@ const parts = {
     ['the token on the disk', signin.disk],
   ],
   administration: [
-    ['roles of jwt, oidc and cert', methods.foreign],
-    ['what the server has', methods.offered],
+    ['roles of jwt, oidc and cert', authMethods.jwtAndCertRoles],
+    ['what the server has', authMethods.onlySupportedTypes],
     ['password policies', access.passwords],
     ['tokens and leases', access.tokens],
     ['entities and groups', access.identity],
-    ['second factors', factors.administration],
+    ['second factors', mfa.administration],
     ['transit', access.transit],
-    ['generated forms of an engine', engines.described],
+    ['generated forms of an engine', generatedForms.totpEngine],
     ['users of a database', database.day],
     ['a narrow policy, users of a database', database.narrow],
     ['360 pixels, users of a database', database.small],
-    ['services: MariaDB users', services.mariadb],
-    ['services: Redis users', services.redisUsers],
-    ['services: LDAP passwords', services.ldapEngine],
-    ['services: Kubernetes tokens', services.kubernetesEngine],
-    ['services: GitHub sign-in', services.githubMethod],
+    ['services: MariaDB users', externalServices.mariadb],
+    ['services: Redis users', externalServices.redisUsers],
+    ['services: LDAP passwords', externalServices.ldapEngine],
+    ['services: Kubernetes tokens', externalServices.kubernetesEngine],
+    ['services: GitHub sign-in', externalServices.githubMethod],
     ['certificates', pki.day],
     ['an intermediate, certificates', pki.intermediate],
     ['a narrow policy, certificates', pki.narrow],
@@ -138,53 +138,53 @@ const parts = {
     ['namespaces', access.namespaces],
     ['a narrow policy, access', access.narrowAccess],
     ['names that look like HTML', access.accessMarkup],
-    ['audit log', operate.audit],
+    ['audit log', cluster.audit],
     ['audit log: all nodes', audit.allNodes],
     ['audit log: namespaces and live mode', audit.namespaces],
-    ['recorded headers', operate.headers],
-    ['quotas', operate.quotas],
-    ['browsers', operate.browsers],
-    ['cluster', operate.cluster],
-    ['licences of the parts', operate.licences],
-    ['seal', operate.seal],
-    ['snapshots', operate.snapshots],
+    ['recorded headers', cluster.headers],
+    ['quotas', cluster.quotas],
+    ['browsers', cluster.corsAndHeaders],
+    ['cluster', cluster.nodesAndMetrics],
+    ['licences of the parts', cluster.licences],
+    ['seal', cluster.seal],
+    ['snapshots', cluster.snapshots],
     ['backup: set up a bucket', backup.setUp],
     ['backup: a restored node', backup.restoredNode],
     ['recover a destroyed secret', recover.destroyed],
     ['recover from an uploaded file', recover.uploaded],
-    ['recover: in which snapshots a secret changed', scheduled.changes],
-    ['recover: an interrupted search for changes', scheduled.interruptedScan],
-    ['recover: an interrupted folder', scheduled.interruptedFolder],
-    ['backup: badges and field errors', scheduled.badges],
+    ['recover: in which snapshots a secret changed', snapshotSchedules.changes],
+    ['recover: an interrupted search for changes', snapshotSchedules.interruptedScan],
+    ['recover: an interrupted folder', snapshotSchedules.interruptedFolder],
+    ['backup: badges and field errors', snapshotSchedules.badges],
     ['Kubernetes', kubernetes.consumers],
     ['360 pixels, access', access.smallAccess],
-    ['360 pixels, operate', operate.smallOperate],
+    ['360 pixels, operate', cluster.smallOperate],
     ['reports: who has access', reports.who],
     ['reports: check any path', reports.anyPath],
     ['reports: what needs attention', reports.attention],
     ['reports: due dates', reports.dueDates],
     ['reports: few rights', reports.fewRights],
     ['reports: in a namespace', reports.inNamespace],
-    ['a node is removed', operate.removal],
+    ['a node is removed', cluster.removeNode],
   ],
   // This cluster starts with no mount and no audit device. Each step creates what it needs.
   everybody: [
-    ['first day: every link works', firstDay.links],
-    ['first day: a database role', firstDay.databaseRole],
-    ['first day: leases of a disabled engine', firstDay.leftLeases],
-    ['first day: hints and focus', firstDay.hints],
-    ['newcomer: from the root token to an application', newcomer.firstApplication],
-    ['few rights: each by clicking', ordinary.everyRight],
-    ['few rights: only writing', ordinary.writeOnly],
+    ['first day: every link works', emptyCluster.links],
+    ['first day: a database role', emptyCluster.databaseRole],
+    ['first day: leases of a disabled engine', emptyCluster.leftLeases],
+    ['first day: hints and focus', emptyCluster.hints],
+    ['newcomer: from the root token to an application', gettingStarted.firstApplication],
+    ['few rights: each by clicking', leastPrivilege.everyRight],
+    ['few rights: only writing', leastPrivilege.writeOnly],
     ['account: password', account.password],
     ['account: authenticator app', account.authenticator],
     ['search: from the header', search.header],
     ['search: input stays with its record', search.namesake],
-    ['search: tasks and typos', tasks.tasksAndTypos],
+    ['search: tasks and typos', searchTasks.tasksAndTypos],
     ['links: namespace and tab', links.shared],
-    ['lists: policies and bindings', summaries.roles],
-    ['lists: people by name', summaries.people],
-    ['lists: filter all tokens', summaries.tokens],
+    ['lists: policies and bindings', listSummaries.roles],
+    ['lists: people by name', listSummaries.people],
+    ['lists: filter all tokens', listSummaries.tokens],
     ['ssh: from an empty engine to a login', ssh.firstLogin],
     ['ssh: import and delete the CA', ssh.importedCa],
     ['ssh: one-time passwords', ssh.passwords],
@@ -207,10 +207,10 @@ const parts = {
     ['pki: ACME in a namespace', pkiEngine.acme],
     ['pki: what expires soon', pkiEngine.expiring],
     ['pki: forms have their own hints, and fit a phone', pkiEngine.forms],
-    ['forms: defaults of PKI', defaults.pki],
-    ['forms: the TTL limit of PKI', defaults.pkiLimit],
-    ['forms: defaults of SSH', defaults.ssh],
-    ['forms: defaults of auth methods', defaults.logins],
+    ['forms: defaults of PKI', formDefaults.pki],
+    ['forms: the TTL limit of PKI', formDefaults.pkiLimit],
+    ['forms: defaults of SSH', formDefaults.ssh],
+    ['forms: defaults of auth methods', formDefaults.logins],
     ['forms: errors at their fields', fieldErrors.atFields],
     ['forms: secrets shown once, on pages', shownOnce.onPages],
     ['forms: secrets shown once, in dialogs', shownOnce.inDialogs],
@@ -219,27 +219,27 @@ const parts = {
     ['pki: one right is enough', pkiRights.inRoot],
     ['pki: one right is enough, in a namespace', pkiRights.inNamespace],
     ['pki: operators with few rights', pkiRights.operators],
-    ['verdict: a failed refresh', verdict.refresh],
-    ['verdict: permissions', verdict.permissions],
-    ['verdict: a development server', verdict.development],
-    ['verdict: a trial', verdict.trial],
-    ['verdict: a dead node', verdict.deadNode], // these two must be last
+    ['verdict: a failed refresh', healthCard.refresh],
+    ['verdict: permissions', healthCard.permissions],
+    ['verdict: a development server', healthCard.development],
+    ['verdict: a trial', healthCard.trial],
+    ['verdict: a dead node', healthCard.deadNode], // these two must be last
     ['outage: a dead node, and then no quorum', outage.lostQuorum],
   ],
   // Every page, by following links.
   walk: [
-    ['walk: as root', walk.asRoot],
-    ['walk: with few rights', walk.withFewRights],
-    ['walk: in a namespace', walk.inNamespace],
-    ['names: one person has one name', names.onePerson],
-    ['names: durations and times', names.durationsAndTimes],
+    ['walk: as root', everyPage.asRoot],
+    ['walk: with few rights', everyPage.withFewRights],
+    ['walk: in a namespace', everyPage.inNamespace],
+    ['names: one person has one name', displayFormats.onePerson],
+    ['names: durations and times', displayFormats.durationsAndTimes],
     ['compare: folders', compare.folders],
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
-    ['edit a value in its row', values.editInRow],
-    ['authors and changed keys', values.history],
-    ['readers: one row each', readers.oneRowEach],
-    ['readers: in a namespace, and incomplete', readers.inNamespace],
-    ['audit log: hides only my browsing', readers.hidesBrowsing],
+    ['edit a value in its row', secretValues.editInRow],
+    ['authors and changed keys', secretValues.history],
+    ['readers: one row each', secretReaders.oneRowEach],
+    ['readers: in a namespace, and incomplete', secretReaders.inNamespace],
+    ['audit log: hides only my browsing', secretReaders.hidesBrowsing],
     ['policies show their paths and holders', policyLists.pathsAndHolders],
     ['policies are chosen with chips', policyLists.chooseWithChips],
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],
@@ -248,7 +248,7 @@ const parts = {
     ['outage: a disabled entity and a deleted namespace are refusals', outage.refusals],
     ['role keys: PKI', roleKeys.pki],
     ['role keys: SSH', roleKeys.ssh],
-    ['recover: the UI unloads its own snapshot', unload.ownSnapshot],
+    ['recover: the UI unloads its own snapshot', snapshotUnload.ownSnapshot],
   ],
 }
 

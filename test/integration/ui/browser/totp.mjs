@@ -1,7 +1,7 @@
 // The pages of the TOTP engine. The steps compute every code themselves.
 import { code } from './authenticator.mjs'
-import { confirm } from './destroy.mjs'
-import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withMount } from './forms.mjs'
+import { confirm } from './confirmations.mjs'
+import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withMount } from './form-lib.mjs'
 import { absent, api, check, enter, equal, eventually, expect, keys, settled, until } from './lib.mjs'
 
 const secret = 'GEZDGNBVGY3TQOJQ'

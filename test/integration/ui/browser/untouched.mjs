@@ -1,6 +1,6 @@
 // What the pages must not change: numbers, odd names, other people's secrets.
 import { readFileSync } from 'node:fs'
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, tokenWith, until } from './lib.mjs'
 import { save } from './secrets.mjs'
 

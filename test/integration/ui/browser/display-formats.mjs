@@ -1,6 +1,6 @@
 // One name for a person, one format for times, and durations in words.
-import { noRawValue } from './faults.mjs'
 import { api, both, button, enter, equal, eventually, expect, keys, settled, shots } from './lib.mjs'
+import { noRawValue } from './raw-output.mjs'
 
 const post = (path, body = {}) => api('POST', `wording/${path}`, body)
 const stored = async (path) => (await api('GET', `wording/${path}`)).data

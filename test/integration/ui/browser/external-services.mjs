@@ -1,9 +1,9 @@
 // Engines and auth methods that use another service: MariaDB, Redis, Kubernetes, OpenLDAP, and a stand-in for GitHub.
 import { request } from 'node:https'
-import { confirm } from './destroy.mjs'
-import { chips } from './forms.mjs'
+import { confirm } from './confirmations.mjs'
+import { field, submit } from './form-fixtures.mjs'
+import { chips } from './form-lib.mjs'
 import { api, both, check, enter, equal, eventually, expect, keys, narrowWindow, nodes, open, setting, settled, tokenWith, until } from './lib.mjs'
-import { field, submit } from './records.mjs'
 
 const { control, mysql, redis, github, ldap } = setting.services
 

@@ -1,6 +1,6 @@
 // Lists show policies and bindings, people have names, and tokens can be filtered.
 import { api, both, check, enter, equal, eventually, keys, lacksText, tokenWith } from './lib.mjs'
-import { adaToken, inWorld, password } from './world.mjs'
+import { adaToken, password, withSampleData } from './sample-data.mjs'
 
 const go = (page, path) => page.evaluate((to) => history.pushState(history.state, '', to), '/ui' + path)
 const rows = async (page) => (await page.locator('tbody tr:visible').allInnerTexts()).map((text) => text.replace(/\s+/g, ' ').trim())
@@ -13,7 +13,7 @@ async function wideAndNarrow(page, name) {
   await page.setViewportSize({ width: 1280, height: 820 })
 }
 
-export const roles = inWorld(async () => {
+export const roles = withSampleData(async () => {
   const token_policies = ['shop']
   const jwt = { role_type: 'jwt', user_claim: 'sub', bound_audiences: ['ci'], bound_claims: { repo: '<b>web</b>' }, token_policies }
   const { certificate } = (await api('GET', 'pki/cert/ca')).data
@@ -48,7 +48,7 @@ export const roles = inWorld(async () => {
   await eventually(() => rows(narrow), ['ada payments any address default', 'alan' + ' failed to load'.repeat(3), 'grace' + ' no access'.repeat(3)], 'the users')
 })
 
-export const people = inWorld(async () => {
+export const people = withSampleData(async () => {
   const post = (path, body = {}) => api('POST', `named/${path}`, body)
   await post('sys/auth/staff', { type: 'userpass' })
   await post('auth/staff/users/ada', { password })

@@ -1,7 +1,7 @@
 // Nothing that was typed is lost: by a look at another tab, a token that ends, a sealed node or a save that failed.
-import { chips } from './forms.mjs'
+import { chips } from './form-lib.mjs'
 import { api, enter, equal, eventually, expect, keys, nodes, settled, signIn, until } from './lib.mjs'
-import { unseal } from './start.mjs'
+import { unseal } from './setup.mjs'
 
 /** Types into fields of tabs, goes through all tabs, and finds everything as it was. */
 async function across(page, fields) {

@@ -26,7 +26,7 @@ export const enterShare = async (page, label, share) => {
 }
 
 /** Shares encrypted for three owners, and the root token for the first: they decrypt them, unseal, and sign in. */
-export async function encrypted() {
+export async function pgpShares() {
   const page = await open(process.env.PGP_NODE + '/')
   await page.getByLabel('Key shares').fill('3')
   await page.getByLabel('Threshold').fill('2')
@@ -77,7 +77,7 @@ async function joined(shares) {
 }
 
 /** A node whose configuration names another seal than its cluster has: the present shares open it, and move the cluster to that seal. */
-export async function moved() {
+export async function sealMigration() {
   const { url, shares, root } = setting.moving
   const status = async () => (await fetch(`${url}/v1/sys/seal-status`)).json()
   equal([(await status()).type, (await status()).migration], ['shamir', true], 'the seal before')
@@ -99,7 +99,7 @@ export async function moved() {
 }
 
 /** An auto seal: recovery shares, signed in at once; sealed on purpose, the recovery shares open it. */
-export async function alone() {
+export async function autoUnseal() {
   const node = process.env.AUTO_NODE
   const page = await open(node + '/')
   await page.getByText('unseals automatically with its static seal').waitFor()
@@ -131,7 +131,7 @@ export async function alone() {
 }
 
 /** On Vault's volume the page names the command instead of offering a form. After the import, Vault's root token signs in. */
-export async function inPlace() {
+export async function inPlaceImport() {
   const { url, shares, root } = setting.inPlace
   const page = await open(url + '/')
   await page.getByRole('heading', { name: 'This node has Vault’s data' }).waitFor()

@@ -1,5 +1,5 @@
 // Pages that stay open while their data is replaced. A recreated secret reuses version numbers, as after a snapshot restore.
-import { confirm, watchWrites } from './destroy.mjs'
+import { confirm, watchWrites } from './confirmations.mjs'
 import { api, button, enter, equal, eventually, keys, settled } from './lib.mjs'
 import { loadByApi, takeSnapshot, unloadAll } from './recover.mjs'
 

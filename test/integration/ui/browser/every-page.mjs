@@ -1,8 +1,8 @@
 // Visits every page by following links and tabs. No page may show a raw error or value, have an accessibility fault, or be wider than a phone.
 import { readFileSync } from 'node:fs'
-import { noRawError, noRawValue } from './faults.mjs'
 import { api, both, check, enter, equal, keys, sampled, setting, settled } from './lib.mjs'
-import { adaToken, inWorld } from './world.mjs'
+import { noRawError, noRawValue } from './raw-output.mjs'
+import { adaToken, withSampleData } from './sample-data.mjs'
 
 /** The routes inside the shell, from the router's source: a new page is walked, or this test fails. */
 const routes = [...readFileSync(new URL('../../../../ui/src/router.tsx', import.meta.url), 'utf8').matchAll(/\bpage\('([^']+)'/g)].map((m) => m[1])
@@ -11,7 +11,7 @@ const routeOf = (path) => routes.find((route) => route === path) ?? routes.find(
 
 /** No link leads to these in this cluster. */
 const unlinked = ['/account', '/passkeys']
-/** These need a loaded snapshot or a bucket, or open from a menu. recover.mjs, backup.mjs and readers.mjs check them. */
+/** These need a loaded snapshot or a bucket, or open from a menu. recover.mjs, backup.mjs and secret-readers.mjs check them. */
 const elsewhere = ['/recover/$mount/list/$', '/recover/$mount/show/$', '/cluster/bucket/$name', '/secrets/$mount/readers/$']
 
 /** URLs that differ only in the name of a record show the same page, so one of them is enough. */
@@ -102,19 +102,19 @@ async function addTheRest(prefix) {
   await adaToken(prefix) // creates her entity
 }
 
-export const asRoot = inWorld(async (note) => {
+export const asRoot = withSampleData(async (note) => {
   await addTheRest('')
   const visited = await walk('root', keys.root, '', note)
   equal(routes.filter((route) => !visited.has(route) && !elsewhere.includes(route)), [], 'routes that the walk did not reach')
 })
 
-export const withFewRights = inWorld(async (note) => {
+export const withFewRights = withSampleData(async (note) => {
   const visited = await walk('user', await adaToken(), '', note)
   check(visited.has('/secrets/$mount/edit/$'), `she reached only ${[...visited]}`)
 })
 
 /** As the namespace's own administrator, whose rule for every path includes the pages that only the root has. */
-export const inNamespace = inWorld(async (note) => {
+export const inNamespace = withSampleData(async (note) => {
   await addTheRest('team-a/')
   await api('POST', 'team-a/sys/policies/acl/admin', { policy: 'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo"] }' })
   const { auth } = await api('POST', 'team-a/auth/token/create', { policies: ['admin'] })

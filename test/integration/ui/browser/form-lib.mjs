@@ -1,6 +1,6 @@
 // What the steps for SSH, TOTP and the OIDC provider share.
+import { field } from './form-fixtures.mjs'
 import { absent, api, both, enter, keys, lacksText, nodes, tokenWith } from './lib.mjs'
-import { field } from './records.mjs'
 
 export const click = (page, role, name) => page.getByRole(role, { name, exact: true }).click()
 

@@ -2,7 +2,7 @@
 import { api, both, check, enter, equal, eventually, expect, keys, nodes, open as openPage, setting, settled, until } from './lib.mjs'
 
 /** Enables methods, configures Kubernetes, makes roles and users; a user logs in. */
-export async function methods() {
+export async function enableAndConfigure() {
   await api('POST', 'sys/policies/acl/app', { policy: 'path "secret/data/app/*" { capabilities = ["read"] }' })
   const page = await enter(keys.root, '/auth')
   for (const type of ['kubernetes', 'userpass', 'approle']) {
@@ -72,7 +72,7 @@ export async function methods() {
 }
 
 /** Roles of the methods for tokens of others and for certificates: made in their forms, and used. */
-export async function foreign() {
+export async function jwtAndCertRoles() {
   const page = await enter(keys.root, '/auth')
   for (const type of ['jwt', 'oidc', 'cert']) {
     await page.getByRole('button', { name: 'Enable method' }).click()
@@ -130,7 +130,7 @@ export async function foreign() {
 }
 
 /** Nothing is offered that this server has not: ways to sign in, methods, engines. */
-export async function offered() {
+export async function onlySupportedTypes() {
   const { auth, secret } = (await api('GET', 'sys/plugins/catalog')).data
   const options = (select) => select.locator('option').evaluateAll((all) => all.map((o) => o.value))
   const out = await openPage(nodes[0] + '/ui/')

@@ -34,7 +34,7 @@ const records = () => ({
 const engines = { secret: 'kv-v2', ssh: 'ssh', totp: 'totp', database: 'database', pki: 'pki', transit: 'transit' }
 
 /** Creates it, and returns the function that removes it again. */
-export async function createWorld(namespace = '') {
+export async function createSampleData(namespace = '') {
   const prefix = namespace && namespace + '/'
   if (namespace) await api('POST', `sys/namespaces/${namespace}`, {})
   for (const [path, type] of Object.entries(engines)) await api('POST', `${prefix}sys/mounts/${path}`, { type })
@@ -46,11 +46,11 @@ export async function createWorld(namespace = '') {
   }
 }
 
-/** Makes a step that runs in a world of each of these namespaces. */
-export const inWorld = (step, namespaces = ['']) => async (note) => {
+/** Wraps a step so that it runs with the sample data in each of these namespaces. */
+export const withSampleData = (step, namespaces = ['']) => async (note) => {
   const removals = []
   try {
-    for (const namespace of namespaces) removals.push(await createWorld(namespace))
+    for (const namespace of namespaces) removals.push(await createSampleData(namespace))
     await step(note)
   } finally {
     for (const remove of removals) await remove()

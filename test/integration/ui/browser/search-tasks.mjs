@@ -1,11 +1,11 @@
 // The search finds pages by their task, and forgives a typo.
 import { api, both, enter, eventually, expect, keys } from './lib.mjs'
-import { adaToken, inWorld } from './world.mjs'
+import { adaToken, withSampleData } from './sample-data.mjs'
 
 const search = (page, text) => page.getByRole('combobox', { name: 'Global search' }).fill(text)
 const options = (page) => page.getByRole('listbox', { name: 'Results' }).getByRole('option').evaluateAll((all) => all.map((o) => o.getAttribute('href')))
 
-export const tasksAndTypos = inWorld(async () => {
+export const tasksAndTypos = withSampleData(async () => {
   const page = await enter(keys.root, '/secrets')
   for (const [text, url] of Object.entries({
     unseal: '/cluster?tab=seal', restore: '/cluster?tab=snapshots', rekey: '/cluster?tab=seal', mfa: '/factors', connect: '/secrets', 'revoke a token': '/tokens',

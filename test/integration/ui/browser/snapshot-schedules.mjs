@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { auto, watchStatus, wideAndNarrow } from './backup.mjs'
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
+import { field } from './form-fixtures.mjs'
 import { absent, api, enter, equal, eventually, expect, keys, lacksSecret, nodes, tokenWith, until } from './lib.mjs'
-import { field } from './records.mjs'
 import { banner, click, live, load, loaded, put, unloadAll } from './recover.mjs'
 
 const take = async () => (await api('POST', `${auto}/run/hourly`)).data.url

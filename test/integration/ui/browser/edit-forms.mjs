@@ -1,7 +1,7 @@
 // Saving a form changes no field that the user did not touch.
-import { confirm, isWrite, watchWrites } from './destroy.mjs'
+import { confirm, isWrite, watchWrites } from './confirmations.mjs'
+import { each, field, openForm, submit, withRecords } from './form-fixtures.mjs'
 import { api, both, check, enter, equal, keys, setting, settled } from './lib.mjs'
-import { each, field, openForm, submit, withRecords } from './records.mjs'
 
 async function stored(path) {
   const { last_update_time, updated_time, modify_index, ...fields } = (await api('GET', path)).data

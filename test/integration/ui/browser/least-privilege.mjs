@@ -1,14 +1,14 @@
 // A user with seven narrow rules signs in, and uses each right by clicking. She never types a path or a URL.
 import { join } from 'node:path'
-import { confirm } from './destroy.mjs'
-import { checkNoComplaint, click, fact, fill } from './forms.mjs'
+import { confirm } from './confirmations.mjs'
+import { checkNoComplaint, click, fact, fill } from './form-lib.mjs'
 import { api, enter, equal, expect, settled, tokenWith } from './lib.mjs'
 import { block, openssl, read } from './pki-lib.mjs'
+import { openAsAda, totpUrl, withSampleData } from './sample-data.mjs'
 import { save } from './secrets.mjs'
 import { download, principals } from './ssh.mjs'
 import { newKey, newMachines } from './sshd.mjs'
 import { currentCode } from './totp.mjs'
-import { inWorld, openAsAda, totpUrl } from './world.mjs'
 
 async function signKey(page) {
   const { dotSsh } = newMachines()
@@ -70,7 +70,7 @@ const rights = [
   ['secret/', 'teams/payments/ Read, create, update, list', useFolder],
 ]
 
-export const everyRight = inWorld(async () => {
+export const everyRight = withSampleData(async () => {
   const page = await openAsAda()
   for (const [mount, entry, use] of rights) {
     await click(page.getByRole('group', { name: mount }), 'link', entry)
@@ -87,7 +87,7 @@ export const everyRight = inWorld(async () => {
 })
 
 /** Rights that only write lead to their forms too. */
-export const writeOnly = inWorld(async () => {
+export const writeOnly = withSampleData(async () => {
   const page = await enter(await tokenWith({ 'secret/data/teams/payments/stripe': ['update'], 'secret/data/app-*': ['create'], 'pki/roles/app-*': ['create'] }), '/')
   await click(page, 'link', 'teams/payments/stripe Update')
   await fill(page, { 'Key 1': 'key', 'Value 1': 'unseen' })

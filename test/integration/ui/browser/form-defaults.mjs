@@ -1,9 +1,9 @@
 // The defaults of the create forms work together: each step fills in only what has no default, up to the first use.
-// database.mjs, services.mjs, totp.mjs, oidc-provider.mjs, access.mjs and methods.mjs cover the other engines and auth methods.
+// database.mjs, external-services.mjs, totp.mjs, oidc-provider.mjs, access.mjs and auth-methods.mjs cover the other engines and auth methods.
 import { X509Certificate } from 'node:crypto'
-import { click, fill, look, snippet, withMount } from './forms.mjs'
+import { field, openForm } from './form-fixtures.mjs'
+import { click, fill, look, snippet, withMount } from './form-lib.mjs'
 import { api, check, enter, equal, keys, setting } from './lib.mjs'
-import { field, openForm } from './records.mjs'
 
 const certificate = async (page) => new X509Certificate(await snippet(page, 'Certificate'))
 const daysLeft = ({ validTo }) => Math.round((Date.parse(validTo) - Date.now()) / 86_400_000)

@@ -1,6 +1,6 @@
 // The UI unloads the snapshot that it loaded, and no other.
 import { wideAndNarrow } from './backup.mjs'
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { api, enter, equal, eventually, keys, signIn, tokenWith } from './lib.mjs'
 import { withNamespace } from './pki-lib.mjs'
 import { banner, click, keepLoaded, load, loadByApi, loaded, takeSnapshot, unloadAll } from './recover.mjs'

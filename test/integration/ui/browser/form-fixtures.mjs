@@ -1,4 +1,4 @@
-// One record of every kind that has a form, with unusual values. overwrite.mjs tries to create each again, and edits.mjs edits each.
+// One record of every kind that has a form, with unusual values. overwrite.mjs tries to create each again, and edit-forms.mjs edits each.
 import { api, setting } from './lib.mjs'
 
 const engines = { 'r-pki': 'pki', 'r-db': 'database', 'r-transit': 'transit', 'r-ssh': 'ssh', 'r-totp': 'totp' }

@@ -1,7 +1,7 @@
 // What operators do: the audit log, the cluster, its seal and snapshots.
 import { readFileSync } from 'node:fs'
-import { decrypt } from './founding.mjs'
 import { api, both, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, open, setting, settled, until, vault } from './lib.mjs'
+import { decrypt } from './setup-variants.mjs'
 
 /** The audit log shows who asked for what, never a value, and finds the hash of one. */
 export async function audit() {
@@ -51,7 +51,7 @@ export async function audit() {
 }
 
 /** The members, one of them sealed; leadership goes to another and the page follows. */
-export async function cluster() {
+export async function nodesAndMetrics() {
   const leader = (await api('GET', 'sys/leader')).leader_address
   const standby = nodes.findLast((n) => n !== leader)
   const page = await enter(keys.root, '/cluster?tab=nodes', { node: leader })
@@ -281,7 +281,7 @@ export async function headers() {
 }
 
 /** Pages of another origin are let in, and no longer; a header is sent with the UI's pages. */
-export async function browsers() {
+export async function corsAndHeaders() {
   const page = await enter(keys.root, '/cluster')
   await page.getByRole('tab', { name: 'CORS' }).click()
   await page.getByLabel('Allowed origins').fill('https://console.example.com')
@@ -332,7 +332,7 @@ export async function licences(note) {
 }
 
 /** A node is removed: it is a member no more, and its own page says so. The last step, for it cannot be undone. */
-export async function removal() {
+export async function removeNode() {
   const leader = (await api('GET', 'sys/leader')).leader_address
   const gone = nodes.findLast((n) => n !== leader)
   const page = await enter(keys.root, '/cluster?tab=nodes', { node: leader })

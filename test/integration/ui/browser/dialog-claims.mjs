@@ -1,5 +1,5 @@
 // Compares what a dialog promises with what the server does.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { api, both, button, check, enter, equal, eventually, expect, keys, nodes, setting } from './lib.mjs'
 
 const post = (path, body = {}, token = keys.root) => api('POST', path, body, token)

@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
-import { click, fill, look, snippet } from './forms.mjs'
+import { click, fill, look, snippet } from './form-lib.mjs'
 import { absent, api, check, enter, equal, eventually, expect, keys, open, setting, settled, signIn, tokenWith, until } from './lib.mjs'
-import { inWorld, password } from './world.mjs'
+import { password, withSampleData } from './sample-data.mjs'
 
 const node = process.env.NEW_NODE
 const succeeds = (request) => request.then(() => true, (e) => /: 40[34] /.test(e.message) ? false : Promise.reject(e))
@@ -130,7 +130,7 @@ export async function firstApplication() {
 }
 
 /** The page changes no existing user, and offers no revocation without a working administrator. */
-export const noLockout = inWorld(async () => {
+export const noLockout = withSampleData(async () => {
   const page = await enter(keys.root, '/administrator', { ahead: 0 })
   for (const [name, secret, error] of [['ada', 'another password', 'already exists'], ['Ada', password, 'do not allow'], ['ada/password', password, 'Use letters'], ['mira', 'short', 'at least 12']]) {
     await submitAdmin(page, name, secret)
@@ -159,7 +159,7 @@ export const noLockout = inWorld(async () => {
 })
 
 /** Connecting an application overwrites nothing, and gives nobody else the secret. */
-export const noWiderAccess = inWorld(async () => {
+export const noWiderAccess = withSampleData(async () => {
   const post = (path, body) => api('POST', `apps/${path}`, body)
   const tab = (name) => `/secrets/secret%2F/show/teams/payments/${name}?tab=use&namespace=apps`
   await post('sys/auth/k3s/prod', { type: 'kubernetes' })

@@ -1,7 +1,7 @@
 // A folder shows each secret's version, date and author, and acts on several at once.
-import { confirm } from './destroy.mjs'
+import { confirm } from './confirmations.mjs'
 import { absent, api, both, enter, equal, expect, keys } from './lib.mjs'
-import { adaToken, inWorld } from './world.mjs'
+import { adaToken, withSampleData } from './sample-data.mjs'
 
 const folder = '/secrets/secret%2F/list/teams/payments/'
 const data = 'secret/data/teams/payments/'
@@ -13,7 +13,7 @@ async function select(page, ...all) {
   for (const name of all) await page.getByRole('checkbox', { name: `Select ${name}`, exact: true }).check()
 }
 
-export const selection = inWorld(async () => {
+export const selection = withSampleData(async () => {
   const ada = await adaToken()
   for (const name of ['adyen', 'old-1', 'old-2', 'old-3', 'paypal', 'eu/iban']) await api('POST', data + name, { data: { key: name } })
   await api('POST', data + 'stripe', { data: { key: 'second' } }, ada)

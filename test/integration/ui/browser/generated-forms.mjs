@@ -2,7 +2,7 @@
 import { api, both, check, enter, expect, keys } from './lib.mjs'
 
 /** A TOTP engine is enabled, a key is made and shown as a barcode, and a code is read. */
-export async function described() {
+export async function totpEngine() {
   const page = await enter(keys.root, '/secrets/enable')
   await page.getByLabel('Type', { exact: true }).selectOption('totp')
   await page.getByLabel('Path', { exact: true }).fill('codes')

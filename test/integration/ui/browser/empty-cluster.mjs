@@ -1,7 +1,7 @@
 // A new cluster, as its administrator first sees it.
-import { noRawError } from './faults.mjs'
-import { click } from './forms.mjs'
+import { click } from './form-lib.mjs'
 import { api, both, check, enter, equal, expect, keys, retype, setting } from './lib.mjs'
+import { noRawError } from './raw-output.mjs'
 
 /** Every link of the start page and the menu opens without an error, and enabling an audit device takes no typing. */
 export async function links(note) {
