@@ -156,3 +156,32 @@ export async function onlySupportedTypes() {
   await blind.getByRole('button', { name: 'Enable' }).click()
   await until('it is enabled', async () => !!(await api('GET', 'sys/mounts')).data['blind/'])
 }
+
+/** A method that was just enabled has all fields of its forms, though the page knew the API before. */
+export async function formsOfNewMethod() {
+  const page = await enter(keys.root, '/secrets/enable')
+  await page.getByLabel('Type', { exact: true }).waitFor()
+  await page.getByRole('link', { name: 'Auth methods' }).click()
+  await page.getByRole('button', { name: 'Enable method' }).click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByLabel('Type', { exact: true }).selectOption('userpass')
+  await dialog.getByLabel('Path', { exact: true }).fill('fresh')
+  await page.route('**/specs/openapi*', async (route) => setTimeout(() => void route.continue(), 1000)) // a slow link
+  await dialog.getByRole('button', { name: 'Enable' }).click()
+  await page.getByRole('link', { name: 'fresh/' }).click()
+  await page.getByRole('link', { name: 'Create user' }).click()
+  const password = page.getByLabel('Password', { exact: true })
+  await page.getByLabel('Name', { exact: true }).fill('ann')
+  await page.getByRole('button', { name: 'Create', exact: true }).click()
+  await eventually(() => page.getByRole('alert').allInnerTexts(), ['This field is required.'], 'what is wrong')
+  await eventually(() => password.evaluate((e) => [e.required, e.ariaInvalid, e.form.querySelectorAll('input')[1] === e]), [true, 'true', true], 'its field, right after the name')
+  await page.getByLabel('Token TTL', { exact: true }).fill('soon')
+  await password.fill('pw')
+  await page.getByRole('button', { name: 'Create', exact: true }).click()
+  await page.getByRole('alert').filter({ hasText: /^Token TTL/ }).waitFor()
+  await page.getByText(/more settings/).click()
+  await page.getByLabel('Token type', { exact: true }).selectOption('batch')
+  await page.setViewportSize({ width: 360, height: 720 })
+  await eventually(() => page.locator('.form-grid .field').evaluateAll((all) => new Set(all.map((e) => e.getBoundingClientRect().left)).size), 1, 'columns in a narrow window')
+  await both(page, 'small-form')
+}

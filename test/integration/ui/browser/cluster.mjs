@@ -1,54 +1,7 @@
-// What operators do: the audit log, the cluster, its seal and snapshots.
+// The cluster page: nodes, snapshots, the seal, CORS and licences.
 import { readFileSync } from 'node:fs'
-import { api, both, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, open, setting, settled, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, expect, keys, nodes, open, setting, until, vault } from './lib.mjs'
 import { decrypt } from './setup-variants.mjs'
-
-/** The audit log shows who asked for what, never a value, and finds the hash of one. */
-export async function audit() {
-  const value = 'a-value-that-is-audited-4711'
-  await vault('kv', 'put', 'secret/audited', `password=${value}`)
-  const refused = (await api('POST', 'auth/token/create', { policies: ['default'], ttl: '1h', display_name: 'prying' })).auth
-  await api('GET', 'secret/data/audited', undefined, refused.client_token).catch(() => {})
-  const page = await enter(keys.root, '/audit')
-  await page.getByLabel('Path starts with').fill('secret/data/audited')
-  await page.getByRole('button', { name: 'Search' }).click()
-  const rows = page.getByRole('region', { name: 'Audit records' }).locator('tbody tr')
-  await rows.filter({ hasText: 'denied' }).filter({ hasText: 'token-prying' }).waitFor()
-  await both(page, 'audit')
-  await page.getByText('Errors only').click()
-  await until('only errors are left', async () => await rows.count() > 0 && await rows.filter({ hasText: 'success' }).count() === 0)
-  await page.getByText('Errors only').click()
-  await page.getByLabel('Operation').selectOption('create')
-  await expect(rows, 'only what was written is left').toHaveCount(1)
-  await rows.getByRole('button').click()
-  const dialog = page.getByRole('dialog')
-  await dialog.getByRole('heading', { name: 'Request', exact: true }).waitFor()
-  await expect(dialog, 'the value is a hash').toContainText('"password": "hmac-sha256:', { useInnerText: true })
-  await lacksSecret(page, value, 'the page holds the value')
-  await both(page, 'audit-record')
-  await dialog.getByRole('button', { name: 'Show request and response' }).click()
-  await page.getByLabel('Operation').selectOption('')
-  await expect(rows, 'request and answer are there').toHaveCount(2)
-
-  await page.getByRole('tab', { name: 'Hash of a value' }).click()
-  await page.getByLabel('Value', { exact: true }).fill(value)
-  await page.getByRole('button', { name: 'Compute the hash' }).click()
-  await page.getByText(/^hmac-sha256:[0-9a-f]{64}$/).waitFor()
-  await both(page, 'audit-hash')
-  await page.getByRole('button', { name: 'Search the log for it' }).click()
-  await rows.filter({ hasText: 'secret/data/audited' }).first().waitFor()
-  await eventually(async () => [...new Set((await rows.getByRole('button').allInnerTexts()))].sort(), ['secret/data/audited', 'sys/audit-hash/main'], 'where the value was used')
-
-  await page.getByLabel('Contains').fill('')
-  await page.getByLabel('Live').check()
-  await api('GET', 'secret/data/seen-live').catch(() => {})
-  await rows.filter({ hasText: 'secret/data/seen-live' }).first().waitFor()
-
-  await page.getByRole('tab', { name: 'Devices' }).click()
-  await page.getByRole('button', { name: 'Enable device' }).click()
-  await page.getByText('The API can create files only in the standard audit log directories').waitFor()
-  await both(page, 'audit-devices')
-}
 
 /** The members, one of them sealed; leadership goes to another and the page follows. */
 export async function nodesAndMetrics() {
@@ -202,84 +155,6 @@ export async function seal(note) {
   note(`${fresh.length} new shares, proven`)
 }
 
-/** A rate limit holds, and so does a limit of leases; both are changed and deleted. */
-export async function quotas() {
-  await api('POST', 'sys/mounts/limited', { type: 'kv', options: { version: '1' } })
-  await api('POST', 'limited/a', { k: 'v' })
-  const page = await enter(keys.root, '/quotas')
-  await page.getByText('No rate limit yet').waitFor()
-  await page.getByRole('button', { name: 'Add a rate limit' }).click()
-  const dialog = page.getByRole('dialog')
-  await dialog.getByLabel('Name', { exact: true }).fill('few')
-  await dialog.getByLabel('Path', { exact: true }).fill('limited/')
-  await dialog.getByLabel('Rate', { exact: true }).fill('none')
-  await dialog.getByRole('button', { name: 'Save' }).click()
-  await dialog.getByRole('alert').filter({ hasText: 'rate must be a number' }).waitFor()
-  await both(page, 'quota-form')
-  await dialog.getByLabel('Rate', { exact: true }).fill('2')
-  await dialog.getByLabel('Interval', { exact: true }).fill('10m')
-  await dialog.getByLabel('Count requests').selectOption('all clients together')
-  await dialog.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('2 in 10 minutes').waitFor()
-  await both(page, 'quotas')
-  const refused = () => api('GET', 'limited/a').then(() => false, (e) => e.message.includes(' 429 '))
-  await until('it holds', refused)
-  await page.getByRole('button', { name: 'few' }).first().click()
-  await dialog.getByLabel('Rate', { exact: true }).fill('100000')
-  await dialog.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('100000 in 10 minutes').waitFor()
-  await until('it is wider', async () => !await refused())
-  await page.getByRole('button', { name: 'Delete few' }).click()
-  await page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
-  await page.getByText('No rate limit yet').waitFor()
-
-  await api('POST', 'sys/auth/counted', { type: 'userpass' })
-  await api('POST', 'auth/counted/users/u', { password: 'p' })
-  await page.getByRole('tab', { name: 'Lease limits' }).click()
-  await page.getByRole('button', { name: 'Add a lease limit' }).click()
-  await dialog.getByLabel('Name', { exact: true }).fill('one-login')
-  await dialog.getByLabel('Path', { exact: true }).fill('auth/counted/')
-  await dialog.getByLabel('Max leases').fill('1')
-  await dialog.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('0 of 1').waitFor()
-  const login = () => api('POST', 'auth/counted/login/u', { password: 'p' }, '')
-  await login()
-  check(await login().then(() => false, () => true), 'a second login is let in')
-  await page.getByRole('tab', { name: 'Settings' }).click()
-  await page.getByRole('tabpanel').getByLabel('Rate limit exempt paths').fill('sys/internal/*')
-  await page.getByRole('button', { name: 'Save' }).click()
-  await until('the settings hold', async () => (await api('GET', 'sys/quotas/config')).data.rate_limit_exempt_paths.includes('sys/internal/*'))
-  await both(page, 'quotas-settings')
-  await page.getByRole('tab', { name: 'Lease limits' }).click()
-  await page.getByRole('button', { name: 'Delete one-login' }).click()
-  await page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
-  await page.getByText('No lease limit yet').waitFor()
-  await api('POST', 'sys/quotas/config', { rate_limit_exempt_paths: [] })
-}
-
-/** A header of requests comes into the records, as a hash and as it is. */
-export async function headers() {
-  const page = await enter(keys.root, '/audit')
-  await page.getByRole('tab', { name: 'Headers' }).click()
-  for (const [name, hashed] of [['X-Hashed', true], ['X-Plain', false]]) {
-    await page.getByRole('button', { name: 'Record a header' }).click()
-    await page.getByRole('dialog').getByRole('textbox', { name: 'Header' }).fill(name)
-    if (!hashed) await page.getByText('Record a keyed hash').click()
-    await page.getByRole('dialog').getByRole('button', { name: 'Record' }).click()
-    await page.getByRole('button', { name: new RegExp(`Stop recording ${name}`, 'i') }).waitFor()
-  }
-  await both(page, 'audit-headers')
-  await fetch(`${nodes[0]}/v1/secret/data/with-headers`, { headers: { 'X-Vault-Token': keys.root, 'X-Hashed': 'one', 'X-Plain': 'two' } })
-  await until('they are recorded', async () => {
-    const { records } = (await api('GET', 'sys/internal/audit/search?path_prefix=secret/data/with-headers&type=request')).data
-    const seen = records[0]?.request.headers
-    return seen && /^hmac-sha256:/.test(seen['x-hashed']?.[0]) && seen['x-plain']?.[0] === 'two'
-  })
-  await page.getByRole('button', { name: /Stop recording x-plain/i }).click()
-  await page.getByRole('alertdialog').getByRole('button', { name: 'Stop' }).click()
-  await until('it is no longer recorded', async () => !Object.keys((await api('GET', 'sys/config/auditing/request-headers')).data.headers).some((h) => /plain/i.test(h)))
-}
-
 /** Pages of another origin are let in, and no longer; a header is sent with the UI's pages. */
 export async function corsAndHeaders() {
   const page = await enter(keys.root, '/cluster')
@@ -349,19 +224,4 @@ export async function removeNode() {
   const own = await open(gone + '/ui/')
   await own.getByRole('heading', { name: 'This node was removed' }).waitFor({ timeout: 30_000 })
   await both(own, 'removed')
-}
-
-export async function smallOperate() {
-  for (const [name, path, tabs] of [['audit', '/audit', ['Devices', 'Headers', 'Hash of a value']], ['cluster', '/cluster', ['Nodes', 'Snapshots', 'Seal', 'Metrics', 'CORS', 'Version']], ['quotas', '/quotas', ['Lease limits', 'Settings']]]) {
-    const page = await enter(keys.root, path, { width: 360, height: 720 })
-    await page.getByRole('tabpanel').waitFor()
-    await settled(page)
-    await both(page, `small-${name}`)
-    for (const tab of tabs) {
-      await page.getByRole('tab', { name: tab }).click()
-      await page.getByRole('tabpanel').waitFor()
-      await both(page, `small-${name}-${tab.toLowerCase().replaceAll(' ', '-')}`)
-    }
-    await page.close()
-  }
 }

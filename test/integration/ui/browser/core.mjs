@@ -2,24 +2,23 @@
 import * as access from './access.mjs'
 import * as authMethods from './auth-methods.mjs'
 import * as compare from './compare.mjs'
+import * as concurrentEdits from './concurrent-edits.mjs'
 import * as confirmations from './confirmations.mjs'
+import * as copyMove from './copy-move.mjs'
 import * as dialogClaims from './dialog-claims.mjs'
 import * as editForms from './edit-forms.mjs'
 import * as exactNames from './exact-names.mjs'
 import * as folderList from './folder-list.mjs'
 import * as gettingStarted from './getting-started.mjs'
 import * as grant from './grant.mjs'
-import * as hard from './hard.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as reports from './reports.mjs'
-import * as search from './search.mjs'
 import * as secretValues from './secret-values.mjs'
 import * as secrets from './secrets.mjs'
 import * as setup from './setup.mjs'
 import * as stalePages from './stale-pages.mjs'
-import * as untouched from './untouched.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
@@ -39,12 +38,12 @@ const parts = {
     ['auth methods and roles', authMethods.enableAndConfigure],
     ['manifest', secrets.manifest],
 
-    ['two editors', hard.twoEditors],
-    ['two editors, version 1', search.plainEditors],
-    ['numbers and names stay', untouched.exact],
-    ['a path that is taken', untouched.taken],
-    ['copy and move', untouched.moved],
-    ['move a folder', untouched.folder],
+    ['two editors', concurrentEdits.versioned],
+    ['two editors, version 1', concurrentEdits.unversioned],
+    ['numbers and names stay', secretValues.exactNumbersAndKeys],
+    ['a path that is taken', overwrite.secretPath],
+    ['copy and move', copyMove.secret],
+    ['move a folder', copyMove.folder],
     ['deleting the current version asks first', confirmations.currentVersion],
     ['every generated delete asks first', confirmations.generatedDeletes],
     ['deleting the SSH CA asks first', confirmations.sshCA],

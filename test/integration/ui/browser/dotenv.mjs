@@ -1,5 +1,6 @@
 // .env files keep their values, run nothing, and never become key names. ui/src/pages/secrets/dotenv.test.mjs has the property tests.
 import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { api, both, enter, equal, eventually, expect, keys } from './lib.mjs'
 import { save } from './secrets.mjs'
 
@@ -61,4 +62,23 @@ export async function pastedAsKey() {
   await save(page)
   await page.getByRole('heading', { name: 'pasted-as-key', level: 1 }).waitFor()
   equal(await stored('pasted-as-key'), { USER: 'app', PASSWORD: 'hunter2xyz' }, 'the secret')
+}
+
+/** Keys come from a .env file. */
+export async function utf16File() {
+  const page = await enter(keys.root, '/secrets/secret%2F/create/')
+  await page.getByLabel('Path').fill('from-file')
+  await page.getByRole('button', { name: 'Import from a file…' }).click()
+  const dialog = page.getByRole('dialog', { name: 'Paste a .env or JSON file' })
+  await dialog.getByLabel('Choose a file').setInputFiles({ name: '.env', mimeType: 'text/plain', buffer: Buffer.from('\uFEFFDB_USER=ada\r\nDB_PASS="p@ss wörd"\r\n', 'utf16le') })
+  await dialog.getByText('DB_USER, DB_PASS').waitFor()
+  await both(page, 'pasted')
+  await dialog.getByRole('button', { name: 'Add these keys' }).click()
+  await save(page)
+  await page.getByRole('heading', { name: 'from-file', level: 1 }).waitFor()
+  equal((await api('GET', 'secret/data/from-file')).data.data, { DB_USER: 'ada', DB_PASS: 'p@ss wörd' }, 'the keys of the file')
+  const download = page.waitForEvent('download')
+  await page.getByRole('button', { name: 'Download' }).click()
+  await page.getByRole('menuitem', { name: 'Download as .env' }).click()
+  equal(readFileSync(await (await download).path(), 'utf8'), 'DB_USER=ada\nDB_PASS=\'p@ss wörd\'\n', 'the file that is saved')
 }

@@ -1,8 +1,8 @@
-// A user with seven narrow rules signs in, and uses each right by clicking. She never types a path or a URL.
+// Users with narrow policies can use each of their rights by clicking, and are offered nothing else.
 import { join } from 'node:path'
 import { confirm } from './confirmations.mjs'
 import { checkNoComplaint, click, fact, fill } from './form-lib.mjs'
-import { api, enter, equal, expect, settled, tokenWith } from './lib.mjs'
+import { absent, api, both, enter, equal, eventually, expect, settled, tokenWith, vault } from './lib.mjs'
 import { block, openssl, read } from './pki-lib.mjs'
 import { openAsAda, totpUrl, withSampleData } from './sample-data.mjs'
 import { save } from './secrets.mjs'
@@ -70,6 +70,7 @@ const rights = [
   ['secret/', 'teams/payments/ Read, create, update, list', useFolder],
 ]
 
+/** A user with seven narrow rules signs in, and uses each right by clicking. She never types a path or a URL. */
 export const everyRight = withSampleData(async () => {
   const page = await openAsAda()
   for (const [mount, entry, use] of rights) {
@@ -113,3 +114,31 @@ export const writeOnly = withSampleData(async () => {
   await page.getByText('app-1 created.').waitFor()
   equal((await read('pki/roles/app-1')).allowed_domains, ['app.example.com'], 'the role')
 })
+
+/** Only what the token may do is offered. */
+export async function readOnly() {
+  await vault('kv', 'put', 'secret/app/db', 'password=x')
+  await api('POST', 'sys/policies/acl/reader', { policy: 'path "secret/data/app/*" { capabilities = ["read"] }\npath "secret/metadata/app/*" { capabilities = ["list", "read"] }' })
+  const { auth } = await api('POST', 'auth/token/create', { policies: ['reader'], ttl: '1h' })
+  const page = await enter(auth.client_token)
+  await page.getByRole('link', { name: 'secret/' }).waitFor()
+  await absent(page.getByRole('link', { name: 'Enable engine' }), 'offers to enable')
+  await page.getByRole('link', { name: 'secret/' }).click()
+  await page.getByRole('link', { name: 'app/ Read, list' }).waitFor()
+  await both(page, 'no-list')
+  await page.getByLabel('Path of the secret').fill('app/')
+  await page.getByRole('button', { name: 'Open' }).click()
+  await page.getByRole('link', { name: 'db' }).waitFor()
+  await absent(page.getByRole('link', { name: 'Create secret' }), 'offers to create')
+  await page.getByRole('link', { name: 'db' }).click()
+  await page.getByRole('button', { name: 'Show password' }).click()
+  await absent(page.getByRole('link', { name: 'New version' }), 'offers to write')
+  await page.getByRole('button', { name: 'More about this secret' }).click()
+  await settled(page)
+  await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Share once…'], 'the menu')
+  await page.keyboard.press('Escape')
+  await page.getByRole('tab', { name: 'Versions' }).click()
+  await page.getByRole('button', { name: 'Version 1', exact: true }).click()
+  await settled(page)
+  await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Show'], 'the menu of a version')
+}

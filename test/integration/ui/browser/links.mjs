@@ -1,8 +1,8 @@
-// A link opens the same thing for somebody else, and a snippet reads the same secret.
+// A link opens the same thing for somebody else, and a snippet reads the same secret. Vault's URLs work, and unknown ones say so.
 import { execFile } from 'node:child_process'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { api, both, check, enter, expect, keys, nodes, open, signIn } from './lib.mjs'
+import { api, both, check, enter, eventually, expect, keys, nodes, open, signIn } from './lib.mjs'
 import { adaToken, withSampleData } from './sample-data.mjs'
 
 const secret = '/secrets/secret%2F/show/teams/payments/stripe'
@@ -71,3 +71,24 @@ export const shared = withSampleData(async () => {
   await page.reload()
   await page.getByRole('tab', { name: 'Snapshots', selected: true }).waitFor()
 }, ['', 'team-a'])
+
+/** An address that leads nowhere says so, and leads on. */
+export async function notFound() {
+  const page = await open(nodes[0] + '/ui/nothing/here')
+  await page.getByRole('heading', { name: 'Page not found' }).waitFor()
+  await both(page, 'nowhere')
+  await page.getByRole('link', { name: 'Go to secrets' }).click()
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor()
+}
+
+/** Links that people have of Vault's own UI, and addresses of what is not there. */
+export async function vaultUrls() {
+  await api('POST', 'secret/data/app/config', { data: { a: 'b' } })
+  const page = await enter(keys.root, '/vault/secrets/secret/kv/app%2Fconfig/details')
+  await page.getByRole('heading', { name: 'config', level: 1 }).waitFor()
+  await eventually(() => page.title(), 'config · Strongroom', 'the title')
+  const missing = await enter(keys.root, '/auth/none/users/edit/ann')
+  await missing.getByText('There is no auth method at none/').waitFor()
+  const out = await open(nodes[0] + '/ui/vault/auth?with=userpass')
+  await out.getByLabel('Username').waitFor()
+}

@@ -99,3 +99,21 @@ export async function alias() {
   for (const id of [owner, other]) await api('DELETE', `identity/entity/id/${id}`)
   await api('DELETE', 'sys/auth/aliased')
 }
+
+/** A new secret does not go where another one is. */
+export async function secretPath() {
+  await api('POST', 'secret/data/taken', { data: { theirs: '1' } })
+  const page = await enter(keys.root, '/secrets/secret%2F/create/')
+  await page.getByLabel('Path').fill('taken')
+  await page.getByLabel('Key 1').fill('mine')
+  await page.getByLabel('Value 1').fill('2')
+  await save(page)
+  const dialog = page.getByRole('dialog', { name: 'This path is taken' })
+  await dialog.waitFor()
+  await both(page, 'taken')
+  await dialog.getByRole('button', { name: 'Choose another path' }).click()
+  await page.getByLabel('Path').fill('not-taken')
+  await save(page)
+  await page.getByRole('heading', { name: 'not-taken', level: 1 }).waitFor()
+  equal((await api('GET', 'secret/data/taken')).data.data, { theirs: '1' }, 'the other secret')
+}

@@ -1,7 +1,6 @@
-// The search in the header and in a folder, and two editors of an engine that keeps no versions.
-import { absent, api, both, enter, equal, eventually, expect, keys, lacksText, settled } from './lib.mjs'
+// The search in the header and in a folder.
+import { absent, api, both, enter, equal, eventually, expect, keys, settled } from './lib.mjs'
 import { openAsAda, withSampleData } from './sample-data.mjs'
-import { save } from './secrets.mjs'
 
 export async function below(note) {
   await api('POST', 'sys/mounts/deep', { type: 'kv', options: { version: '1' } })
@@ -35,23 +34,6 @@ export async function below(note) {
   const other = await enter(auth.client_token, '/secrets/deep%2F/list/')
   await other.getByRole('searchbox').waitFor()
   await absent(other.getByRole('button', { name: 'All folders below' }), 'offers to scan')
-}
-
-/** Engines of version 1 keep no versions: what someone else wrote meanwhile is found just before saving. */
-export async function plainEditors() {
-  await api('POST', 'sys/mounts/plain', { type: 'kv', options: { version: '1' } })
-  await api('POST', 'plain/race', { mine: '0', theirs: '0' })
-  const page = await enter(keys.root, '/secrets/plain%2F/edit/race')
-  await page.getByLabel('Value 1').fill('1')
-  await api('POST', 'plain/race', { mine: '0', theirs: '2' })
-  await save(page)
-  const dialog = page.getByRole('dialog', { name: 'Someone saved before you' })
-  await dialog.waitFor()
-  await lacksText(dialog, /version 0/i, 'it speaks of versions that there are not')
-  equal((await api('GET', 'plain/race')).data, { mine: '0', theirs: '2' }, 'before the decision')
-  await dialog.getByRole('button', { name: 'Save merged secret' }).click()
-  await dialog.waitFor({ state: 'detached' })
-  equal((await api('GET', 'plain/race')).data, { mine: '1', theirs: '2' }, 'after it')
 }
 
 const results = (page) => page.getByRole('listbox', { name: 'Results' }).getByRole('option').evaluateAll((all) => all.map((o) => o.firstElementChild.textContent))

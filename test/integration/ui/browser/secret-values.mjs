@@ -1,4 +1,4 @@
-// Editing a value in its row, and the history of a secret.
+// Editing a value in its row, a secret's history, and numbers that JavaScript would round.
 import { absent, api, both, button, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, settled, signIn, tokenWith } from './lib.mjs'
 
 const field = (page, key) => page.getByLabel(`Value of ${key}`, { exact: true })
@@ -249,3 +249,44 @@ export const history = withMount('2', async () => {
   await button(page, 'Show url').waitFor()
   await absent(button(page, 'Edit url'), 'edit buttons of a reader')
 })
+
+/** Asks the API for the text of an answer, which JSON.parse would round. */
+async function raw(method, path, body) {
+  const answer = await fetch(`${nodes[0]}/v1/${path}`, { method, body, headers: { 'X-Vault-Token': keys.root } })
+  const text = await answer.text()
+  check(answer.ok, `${method} ${path}: ${answer.status} ${text}`)
+  return text
+}
+const numbers = '"big":9007199254740993,"id":12345678901234567890,"one":1.0,"exp":1e2'
+
+/** A secret with numbers that JavaScript rounds, and a key called __proto__, is edited, restored and copied. */
+export async function exactNumbersAndKeys() {
+  await raw('POST', 'secret/data/exact', `{"data":{${numbers},"__proto__":"pp","note":"old"}}`)
+  const page = await enter(keys.root, '/secrets/secret%2F/edit/exact')
+  const note = page.locator('.pair').filter({ has: page.locator('input[value="note"]') }).locator('textarea')
+  const sent = []
+  page.on('request', (r) => { if (r.url().endsWith('/secret/data/exact') && r.method() !== 'GET') sent.push([r.method(), r.postDataJSON().data]) })
+  for (const word of ['new', 'newer']) {
+    await note.fill(word)
+    await page.getByRole('button', { name: 'Review and save' }).click()
+    await eventually(() => page.getByRole('dialog').locator('td.name').allInnerTexts(), ['note'], 'what is to be saved')
+    await both(page, 'exact')
+    await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
+    await page.getByRole('heading', { name: 'exact', level: 1, exact: true }).waitFor()
+    const stored = await raw('GET', 'secret/data/exact')
+    for (const kept of [...numbers.split(','), '"__proto__":"pp"', `"note":"${word}"`]) check(stored.includes(kept), `after “${word}”, ${kept} is not in ${stored}`)
+    await page.getByRole('link', { name: 'New version' }).click()
+  }
+  equal(sent, [['PATCH', { note: 'new' }], ['PATCH', { note: 'newer' }]], 'what was sent')
+  await page.goBack()
+  await page.getByRole('button', { name: 'Show big' }).click()
+  await page.getByText('9007199254740993', { exact: true }).waitFor()
+  await page.getByRole('button', { name: 'Copy one' }).click()
+  await eventually(() => page.evaluate(() => navigator.clipboard.readText()), '1.0', 'the copied number')
+  await page.getByRole('tab', { name: 'Versions' }).click()
+  await page.getByRole('button', { name: 'Version 1', exact: true }).click()
+  await page.getByRole('menuitem', { name: 'Restore' }).click()
+  await page.getByRole('alertdialog').getByRole('button', { name: 'Restore' }).click()
+  await page.getByRole('cell', { name: '4 current' }).waitFor()
+  check((await raw('GET', 'secret/data/exact')).includes(numbers.split(',')[0]), 'restoring rounds')
+}

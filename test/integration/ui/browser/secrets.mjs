@@ -1,3 +1,4 @@
+// KV engines and their secrets: writing, versions, metadata, copying a value and sharing.
 import { confirm } from './confirmations.mjs'
 import { absent, api, both, check, concealed, enter, equal, eventually, expect, keys, open, retype, settled, until, vault } from './lib.mjs'
 
@@ -220,3 +221,19 @@ export async function manifest() {
   check((await vault(...command)).includes('AKIA1'), 'the command does not show the secret')
 }
 
+
+/** A copied value stays in the clipboard for a minute, unless something else is there by then. */
+export async function clipboardIsCleared() {
+  await api('POST', 'secret/data/copied', { data: { note: 'old' } })
+  const page = await enter(keys.root, '/secrets/secret%2F/show/copied', { ahead: 0 })
+  const text = () => page.evaluate(() => navigator.clipboard.readText())
+  for (const meanwhile of ['other text', '']) {
+    await page.getByRole('button', { name: 'Copy note' }).click()
+    await until('it is copied', async () => await text() === 'old')
+    if (meanwhile) await page.evaluate((t) => navigator.clipboard.writeText(t), meanwhile)
+    await page.getByText('The clipboard will be cleared in one minute').last().waitFor()
+    await page.clock.fastForward('01:01')
+    if (meanwhile) equal(await text(), meanwhile, 'the clipboard after a minute')
+    else await until('the clipboard is emptied', async () => await text() === '')
+  }
+}

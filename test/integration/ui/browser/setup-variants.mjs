@@ -1,4 +1,4 @@
-// How clusters begin otherwise: with shares that only their owners can read, and with a seal that needs nobody.
+// Other ways to set up a cluster: PGP-encrypted shares, auto-unseal, seal migration and an in-place import.
 import { absent, api, both, check, equal, eventually, expect, open, setting, signIn, until } from './lib.mjs'
 
 /** Takes what is shown, item by item, as a reader copies it. */

@@ -1,4 +1,5 @@
-import { api, both, check, enter, equal, eventually, expect, keys, nodes, open, until } from './lib.mjs'
+// Initializes and unseals the cluster, in the browser or through the API.
+import { api, both, equal, eventually, expect, keys, nodes, open, until } from './lib.mjs'
 
 /** Sets up the first node, keeps the shares, and unseals all three, each on its own page. */
 export async function setUp() {
@@ -58,64 +59,6 @@ export async function unseal(page, stumble) {
     await enterShare(share)
     if (i < 2) await page.getByText(`${i + 1} of 3 shares entered`).waitFor()
   }
-}
-
-/** No page is much larger than the first, or asks many times what its reader may do. */
-export async function pageBudgets(note) {
-  const worst = { size: 0, ms: 0 }
-  for (const type of ['pki', 'database']) await api('POST', 'sys/mounts/budget-' + type, { type })
-  for (const path of ['/secrets', '/policies', '/policies/passwords/create', '/auth', '/identity', '/tokens', '/namespaces', '/cluster', '/kubernetes', '/quotas', '/audit',
-    '/secrets/budget-pki%2F/list/', '/secrets/budget-pki%2F/show/root', '/secrets/budget-pki%2F/show/intermediate', '/secrets/budget-database%2F/list/', '/secrets/budget-database%2F/show/config']) {
-    const began = Date.now()
-    const page = await enter(keys.root, path)
-    await page.getByRole('heading', { level: 1 }).waitFor()
-    const ms = Date.now() - began
-    await page.waitForLoadState('networkidle')
-    const loaded = await page.evaluate(() => performance.getEntriesByType('resource').map((e) => e.name))
-    const questions = loaded.filter((n) => n.endsWith('/sys/capabilities-self')).length
-    check(questions > 0 && questions <= 6, `${path} asks ${questions} times for capabilities`)
-    const files = loaded.filter((n) => new URL(n).pathname.startsWith('/ui/assets/'))
-    let gzipped = 0
-    for (const name of new Set(files)) gzipped += Number((await fetch(name, { method: 'HEAD', headers: { 'Accept-Encoding': 'gzip' } })).headers.get('content-length'))
-    check(gzipped > 20 * 1024 && gzipped < 400 * 1024, `${path} takes ${gzipped} bytes gzipped`)
-    if (gzipped > worst.size) Object.assign(worst, { size: gzipped, path })
-    worst.ms = Math.max(worst.ms, ms)
-    await page.close()
-  }
-  for (const type of ['pki', 'database']) await api('DELETE', 'sys/mounts/budget-' + type)
-  note(`the largest page is ${worst.path}, ${(worst.size / 1024).toFixed(0)} KiB gzipped; the slowest was there after ${worst.ms} ms`)
-}
-
-/** The first page is small. The browser runs already; its cache is empty. */
-export async function budget(note) {
-  const sizes = new Map()
-  const times = []
-  for (let i = 0; i < 3; i++) {
-    const page = await open(nodes[0] + '/ui/vault/auth/none') // warms up nothing but the connection
-    const cdp = await page.context().newCDPSession(page)
-    await cdp.send('Network.enable')
-    await cdp.send('Network.setCacheDisabled', { cacheDisabled: true })
-    cdp.on('Network.loadingFinished', (e) => sizes.set(`${i} ${e.requestId}`, e.encodedDataLength))
-    const began = Date.now()
-    await page.goto(nodes[0] + '/ui/')
-    await page.getByLabel('Token', { exact: true }).fill('x')
-    times.push(Date.now() - began)
-    await page.close()
-  }
-  const kib = [...sizes.values()].reduce((a, b) => a + b, 0) / times.length / 1024
-  times.sort((a, b) => a - b)
-  note(`first page: ${kib.toFixed(0)} KiB, usable after ${times.join(', ')} ms`)
-  const page = await open(nodes[0] + '/ui/')
-  await page.getByLabel('Token', { exact: true }).waitFor()
-  const files = await page.evaluate(() => performance.getEntriesByType('resource').map((e) => e.name).filter((n) => new URL(n).pathname.startsWith('/ui/')))
-  let gzipped = 0 // as a client is given it that takes no Brotli
-  for (const name of [nodes[0] + '/ui/', ...new Set(files)]) {
-    const answer = await fetch(name, { method: 'HEAD', headers: { 'Accept-Encoding': 'gzip' } })
-    equal(answer.headers.get('content-encoding'), 'gzip', `form of ${name}`)
-    gzipped += Number(answer.headers.get('content-length'))
-  }
-  note(`${(gzipped / 1024).toFixed(0)} KiB gzipped`)
-  check(kib > 20 && gzipped > 20 * 1024 && gzipped < 400 * 1024, `the first page is ${gzipped} bytes gzipped, ${kib} KiB sent`)
 }
 
 async function initialize(secret_shares, secret_threshold) {

@@ -17,9 +17,10 @@ import * as fieldErrors from './field-errors.mjs'
 import * as formDefaults from './form-defaults.mjs'
 import * as generatedForms from './generated-forms.mjs'
 import * as gettingStarted from './getting-started.mjs'
-import * as hard from './hard.mjs'
 import * as health from './health.mjs'
 import * as healthCard from './health-card.mjs'
+import * as htmlEscaping from './html-escaping.mjs'
+import * as keyboard from './keyboard.mjs'
 import * as kubernetes from './kubernetes.mjs'
 import * as leastPrivilege from './least-privilege.mjs'
 import * as links from './links.mjs'
@@ -27,10 +28,13 @@ import * as listSummaries from './list-summaries.mjs'
 import * as mfa from './mfa.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as outage from './outage.mjs'
+import * as performance from './performance.mjs'
 import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as policyLists from './policy-lists.mjs'
+import * as policySuggestions from './policy-suggestions.mjs'
+import * as quotas from './quotas.mjs'
 import * as recover from './recover.mjs'
 import * as reports from './reports.mjs'
 import * as roleKeys from './role-keys.mjs'
@@ -44,12 +48,13 @@ import * as setup from './setup.mjs'
 import * as setupVariants from './setup-variants.mjs'
 import * as shownOnce from './shown-once.mjs'
 import * as signin from './signin.mjs'
+import * as smallScreen from './small-screen.mjs'
 import * as snapshotSchedules from './snapshot-schedules.mjs'
 import * as snapshotUnload from './snapshot-unload.mjs'
 import * as ssh from './ssh.mjs'
+import * as startPage from './start-page.mjs'
 import * as totp from './totp.mjs'
 import * as unsavedInput from './unsaved-input.mjs'
-import * as untouched from './untouched.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
@@ -68,34 +73,34 @@ const parts = {
     ['several seals, without key shares', seals.withoutShares],
     ['move to another seal', setupVariants.sealMigration],
     ['take over a volume of Vault', setupVariants.inPlaceImport],
-    ['budget of the first page', setup.budget],
-    ['budget of all pages', setup.pageBudgets],
+    ['budget of the first page', performance.firstPageBudget],
+    ['budget of all pages', performance.pageBudgets],
     ['tune and disable an engine', secrets.tuned],
     ['secrets of a token alone', secrets.own],
     ['metadata', secrets.metadata],
     ['JSON and what it refuses', secrets.json],
-    ['a copied value leaves the clipboard', untouched.clipboard],
-    ['keys of a file', untouched.pasted],
+    ['a copied value leaves the clipboard', secrets.clipboardIsCleared],
+    ['keys of a file', dotenv.utf16File],
     ['a .env file is downloaded and imported', dotenv.roundTrip],
     ['a .env file keeps its backslashes', dotenv.backslashes],
     ['a .env file is pasted as a key', dotenv.pastedAsKey],
-    ['links of the other UI', untouched.links],
-    ['forms of a new method', untouched.described],
-    ['the start page', untouched.started],
-    ['values and policies to choose from', untouched.offered],
+    ['links of the other UI', links.vaultUrls],
+    ['forms of a new method', authMethods.formsOfNewMethod],
+    ['the start page', startPage.checklistAndRecentSecrets],
+    ['values and policies to choose from', policySuggestions.passwordAndTokenPolicies],
     ['share once', secrets.share],
-    ['a token that expires under an editor', hard.expiry],
-    ['a narrow policy', hard.narrow],
+    ['a token that expires under an editor', unsavedInput.secretAfterRevocation],
+    ['a narrow policy', leastPrivilege.readOnly],
     ['what is typed, in tabs', unsavedInput.tabs],
     ['what is typed, in forms', unsavedInput.forms],
     ['what is typed, on a sealed node', unsavedInput.sealedNode],
-    ['20,000 names', hard.many],
-    ['text that looks like HTML', hard.markup],
-    ['keyboard alone', hard.keyboard],
-    ['keyboard alone, elsewhere', hard.keyboardElsewhere],
-    ['an address that leads nowhere', hard.nowhere],
-    ['a node is sealed under a reader', hard.sealed],
-    ['360 pixels', hard.small],
+    ['20,000 names', performance.largeFolder],
+    ['text that looks like HTML', htmlEscaping.inSecrets],
+    ['keyboard alone', keyboard.createSecret],
+    ['keyboard alone, elsewhere', keyboard.tabsAndDialogs],
+    ['an address that leads nowhere', links.notFound],
+    ['a node is sealed under a reader', unsavedInput.secretOnSealedNode],
+    ['360 pixels', smallScreen.secrets],
     ['search all folders below', search.below],
     ['methods that the server shows', signin.methods],
     ['sign in by a service account', signin.kubernetes],
@@ -138,11 +143,11 @@ const parts = {
     ['namespaces', access.namespaces],
     ['a narrow policy, access', access.narrowAccess],
     ['names that look like HTML', access.accessMarkup],
-    ['audit log', cluster.audit],
+    ['audit log', audit.searchAndHash],
     ['audit log: all nodes', audit.allNodes],
     ['audit log: namespaces and live mode', audit.namespaces],
-    ['recorded headers', cluster.headers],
-    ['quotas', cluster.quotas],
+    ['recorded headers', audit.requestHeaders],
+    ['quotas', quotas.rateAndLeaseLimits],
     ['browsers', cluster.corsAndHeaders],
     ['cluster', cluster.nodesAndMetrics],
     ['licences of the parts', cluster.licences],
@@ -158,7 +163,7 @@ const parts = {
     ['backup: badges and field errors', snapshotSchedules.badges],
     ['Kubernetes', kubernetes.consumers],
     ['360 pixels, access', access.smallAccess],
-    ['360 pixels, operate', cluster.smallOperate],
+    ['360 pixels, operate', smallScreen.operatorPages],
     ['reports: who has access', reports.who],
     ['reports: check any path', reports.anyPath],
     ['reports: what needs attention', reports.attention],

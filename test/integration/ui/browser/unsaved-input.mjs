@@ -1,6 +1,7 @@
 // Nothing that was typed is lost: by a look at another tab, a token that ends, a sealed node or a save that failed.
 import { chips } from './form-lib.mjs'
-import { api, enter, equal, eventually, expect, keys, nodes, settled, signIn, until } from './lib.mjs'
+import { api, both, enter, equal, eventually, expect, keys, nodes, settled, signIn, until } from './lib.mjs'
+import { save } from './secrets.mjs'
 import { unseal } from './setup.mjs'
 
 /** Types into fields of tabs, goes through all tabs, and finds everything as it was. */
@@ -94,4 +95,32 @@ export async function sealedNode() {
   await field.waitFor()
   await expect(field, 'what was typed').toHaveValue('12s')
   await expect(page.getByRole('dialog'), 'the dialog is gone').toBeVisible()
+}
+
+export async function secretAfterRevocation() {
+  const { auth } = await api('POST', 'auth/token/create', { policies: ['root'], ttl: '1h', explicit_max_ttl: '1h' })
+  const page = await enter(auth.client_token, '/secrets/secret%2F/create/')
+  await page.getByLabel('Path').fill('kept/while-away')
+  await page.getByLabel('Key 1').fill('typed')
+  await page.getByLabel('Value 1').fill('by hand')
+  await api('POST', 'auth/token/revoke', { token: auth.client_token })
+  await save(page)
+  await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
+  await both(page, 'sign-in-again')
+  await expect(page.getByLabel('Value 1'), 'the page can be read while nobody is signed in').toBeHidden()
+  await signIn(page, keys.root)
+  await page.getByRole('heading', { name: 'while-away', level: 1 }).waitFor() // the save that was refused went through
+  equal((await api('GET', 'secret/data/kept/while-away')).data.data, { typed: 'by hand' }, 'what was typed')
+}
+
+/** A standby is sealed while someone types on its page; unsealed there, the page is as it was. */
+export async function secretOnSealedNode() {
+  const leader = (await api('GET', 'sys/leader')).leader_address
+  const standby = nodes.findLast((n) => n !== leader)
+  const page = await enter(keys.root, '/secrets/secret%2F/create/', { node: standby })
+  await page.getByLabel('Path').fill('typed-before')
+  await api('PUT', 'sys/seal', {}, keys.root, standby)
+  await unseal(page)
+  await page.getByLabel('Path').waitFor()
+  await expect(page.getByLabel('Path'), 'what was typed').toHaveValue('typed-before')
 }
