@@ -43,13 +43,13 @@ type IO struct {
 	InIsDevice   bool // a terminal, or the /dev/null of kubectl exec without -i
 	outIsPipe    bool
 	inBackground func() bool // whether another process group has stderr's terminal; may be nil
-	StatusLine   *StatusLine // set by showStatus
+	StatusLine   *StatusLine // set by ShowStatus
 
 	inTerminal *os.File                       // stdin, if it is a terminal
 	setEnv     func(name, value string) error // sets a variable for child processes; may be nil
 
 	root   *Command      // the command table; set by Run
-	Advice contextAdvice // set by selectContext
+	Advice contextAdvice // set by SelectContext
 
 	ResetInterrupt func() // lets SIGINT kill the process; may be nil
 

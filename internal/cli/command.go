@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
-// Command is one row of the command table: a group (sub), a command (setup), the name of a Program, or of something
-// Vault has and this release has not (absent).
+// Command is one row of the command table: a group (Sub), a command (Setup), the name of a Program, or of something
+// Vault has and this release has not (Absent).
 type Command struct {
 	Name     string
 	Synopsis string // one line, shown in the group's list
@@ -26,7 +26,7 @@ type Command struct {
 	Help     string // paragraphs and examples; "{cmd}" stands for the full name, "{program}" for the binary
 	Activity string // what the status line says, if the command can take long
 	Status   StatusMode
-	Min, Max int    // how many positional arguments; max < 0 is any number
+	Min, Max int    // how many positional arguments; Max < 0 is any number
 	Output   output // which of the standard flags it has
 	Setup    func(f *flag.FlagSet) Action
 	Sub      []*Command
@@ -37,7 +37,7 @@ type Command struct {
 	Compares bool // exits as diff(1) does
 }
 
-// Action is the body of a command; the flags its setup declared are parsed by then.
+// Action is the body of a command; the flags its Setup declared are parsed by then.
 type Action func(ctx context.Context, c *Call) error
 
 // output says which standard flags a command takes.
@@ -60,7 +60,7 @@ type Call struct {
 
 	Anonymous     bool         // a client was created without a token
 	Authenticated bool         // all requests carry the user's token
-	laterRules    []PolicyRule // see alsoNeeds
+	laterRules    []PolicyRule // see AlsoNeeds
 	Upload        string       // the file that is the request's body, for -output-curl-string
 }
 
@@ -84,7 +84,7 @@ func (r Request) Action() Action {
 	}
 }
 
-// NoFlags is the setup of a command that sends something and has no flags of its own.
+// NoFlags is the Setup of a command that sends something and has no flags of its own.
 func NoFlags(r Request) func(*flag.FlagSet) Action {
 	return func(*flag.FlagSet) Action { return r.Action() }
 }

@@ -13,7 +13,7 @@ const EnvContext = "VAULT_CONTEXT"
 
 // contextSelection is how contexts apply to one command. It is decided once, so a switch in another terminal cannot affect the command.
 type contextSelection struct {
-	requested string // by the flag, the variable or the file; may be noContext or ""
+	requested string // by the flag, the variable or the file; may be NoContext or ""
 	Name      string // the context in use, or ""
 	Saved     SavedContext
 	all       map[string]SavedContext
@@ -164,7 +164,7 @@ func (s *contextSelection) confine(config *api.Config) {
 	}
 }
 
-// ExportedToken returns VAULT_TOKEN, unless it was exported for another server. It needs an earlier call of selectContext.
+// ExportedToken returns VAULT_TOKEN, unless it was exported for another server. It needs an earlier call of SelectContext.
 func (c *Call) ExportedToken() string {
 	if s := c.Options.Selection; s.IgnoresVariables && !s.KeepsToken {
 		return ""

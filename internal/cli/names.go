@@ -33,7 +33,7 @@ func EscapeInvisible(text string) string {
 	return escaped.String()
 }
 
-// A nameFormat returns a name as it is printed.
+// A NameFormat returns a name as it is printed.
 type NameFormat func(name string) string
 
 func PlainName(name string) string { return name }
@@ -56,10 +56,10 @@ func (f NameFormat) On(isTerminal bool) NameFormat {
 // OutName formats a name for stdout. Only a terminal gets quotes.
 func (sys IO) OutName(name string) string { return NameFormat(PlainName).On(sys.OutIsTerminal)(name) }
 
-// ErrName is outName for stderr.
+// ErrName is OutName for stderr.
 func (sys IO) ErrName(name string) string { return NameFormat(PlainName).On(sys.ErrIsTerminal)(name) }
 
-// ReportName is outName for the commands that work on folders, which quote some names on a pipe too.
+// ReportName is OutName for the commands that work on folders, which quote some names on a pipe too.
 func (sys IO) ReportName(name string) string {
 	return NameFormat(VisibleName).On(sys.OutIsTerminal)(name)
 }

@@ -23,7 +23,7 @@ type ServerOptions struct {
 	exportedMFA           Values
 }
 
-// serverFlags returns the names of the flags that set serverOptions.
+// serverFlags returns the names of the flags that set ServerOptions.
 func serverFlags() []string {
 	return []string{
 		"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
@@ -64,7 +64,7 @@ type Options struct {
 	NonInteractive bool
 
 	Context   string            // the flag, without VAULT_CONTEXT
-	Selection *contextSelection // set by selectContext
+	Selection *contextSelection // set by SelectContext
 
 	Format, Field string
 }
@@ -211,7 +211,7 @@ func (c *Call) BareClient() (*api.Client, error) {
 	if err != nil {
 		return nil, Usagef("Error creating the client: %w", err)
 	}
-	client.SetToken("") // NewClient looks at the process's environment; call.token is what decides
+	client.SetToken("") // NewClient looks at the process's environment; Call.Token is what decides
 	client.ClearNamespace()
 	if o.Namespace != "" {
 		client.SetNamespace(strings.Trim(strings.TrimSpace(o.Namespace), "/"))
@@ -339,7 +339,7 @@ func MayRetry(ctx context.Context, resp *http.Response, err error) (bool, error)
 	return api.DefaultRetryPolicy(ctx, resp, err)
 }
 
-// ConnectionVariables say how to reach VAULT_ADDR's server. The old server has its own, which oldServerVariable names.
+// ConnectionVariables say how to reach VAULT_ADDR's server. The old server of an import has its own, named VAULT_FROM_*.
 func ConnectionVariables() []string {
 	return []string{
 		api.EnvVaultCACert, api.EnvVaultCACertBytes, api.EnvVaultCAPath, api.EnvVaultClientCert, api.EnvVaultClientKey,

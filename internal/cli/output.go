@@ -33,7 +33,7 @@ func Columns(rows []string) string {
 	})
 }
 
-// Table is columns with its first row underlined.
+// Table is Columns with its first row underlined.
 func Table(rows []string) string {
 	heads := strings.Split(rows[0], cellDelimiter)
 	for i, head := range heads {

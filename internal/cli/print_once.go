@@ -24,7 +24,7 @@ func (sys IO) Shield(ctx context.Context) (_ context.Context, release func()) {
 	return context.WithoutCancel(ctx), func() { stopNotice() }
 }
 
-// PrintOnce is print for keys that the server will not repeat. If stdout fails, it saves them in a file, or else prints them on stderr.
+// PrintOnce is Print for keys that the server will not repeat. If stdout fails, it saves them in a file, or else prints them on stderr.
 func (c *Call) PrintOnce(value any, asTable func() string) error {
 	var output bytes.Buffer
 	buffered := c.Screen

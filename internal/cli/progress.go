@@ -46,7 +46,7 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// isLineDue reports whether enough time and data have passed for another line. It leaves the last line to finish.
+// isLineDue reports whether enough time and data have passed for another line. It leaves the last line to Finish.
 func (p *transferProgress) isLineDue() bool {
 	step := p.total / logProgressLines
 	if p.total == 0 {

@@ -30,7 +30,7 @@ func (c *Call) SecretInput(ctx context.Context, what string) (string, error) {
 	return strings.TrimSpace(string(typed)), nil
 }
 
-// ReadStdin reads at most maxTyped bytes.
+// ReadStdin reads at most MaxTyped bytes.
 func (c *Call) ReadStdin(ctx context.Context) ([]byte, error) {
 	var content []byte
 	done := make(chan error, 1)

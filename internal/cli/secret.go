@@ -36,7 +36,7 @@ func (s *Screen) secretTable(secret *api.Secret) string {
 	return KeyValue(rows...)
 }
 
-// NamedField is a field of an answer outside its data: text is for tables, value for -field (durations
+// NamedField is a field of an answer outside its data: Text is for tables, Value for -field (durations
 // there are bare seconds, for scripts).
 type NamedField struct {
 	Name  string

@@ -25,7 +25,7 @@ const (
 )
 
 // StatusLine shows on a terminal what a long command is doing, and for how long. The command's streams pass through it,
-// so it is erased before any output, and stays hidden during a prompt. A nil statusLine shows nothing.
+// so it is erased before any output, and stays hidden during a prompt. A nil StatusLine shows nothing.
 type StatusLine struct {
 	terminal     io.Writer
 	inBackground func() bool
@@ -121,7 +121,7 @@ func (s *StatusLine) pause() (resume func()) {
 	return func() { s.update(func() { s.pauses-- }) }
 }
 
-// Counter shows the number of bytes that are written to it. Unlike newProgress, it prints nothing to a log.
+// Counter shows the number of bytes that are written to it. Unlike NewProgress, it prints nothing to a log.
 func (s *StatusLine) Counter(label string, total int64) *transferProgress {
 	return &transferProgress{sys: IO{Stderr: io.Discard, StatusLine: s}, label: label, total: total, quiet: true}
 }

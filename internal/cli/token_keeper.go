@@ -20,7 +20,7 @@ import (
 type TokenKeeper interface {
 	Read() (string, error) // "" if none is kept
 	Write(token string) error
-	Erase(token string) error // token is what read just returned
+	Erase(token string) error // token is what Read just returned
 }
 
 func (c *Call) TokenKeeper() (TokenKeeper, error) {

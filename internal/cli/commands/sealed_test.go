@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
-// Every command, also vault run with its renewals, gets its client from bareClient.
+// Every command, also vault run with its renewals, gets its client from BareClient.
 func TestCommandsLeaveASealedPod(t *testing.T) {
 	t.Parallel()
 	reconnecttest.Run(t, 1, reconnecttest.Respond(`{"data":{"a":"1"}}`), func(t *testing.T, service *reconnecttest.Service) {

@@ -26,13 +26,19 @@ If you have no server yet, "{program} server -dev" starts one to try out.`
 func Table(build cli.Build) *cli.Command {
 	operatorGroup := operator.Group(setup.Command(), backup.SnapshotGroup(), migrate.ExportCommand(), migrate.ImportCommand())
 	return &cli.Command{Help: rootHelp, Sub: slices.Concat(
-		under("Common commands", login.LoginCommand(), operator.StatusCommand(), kv.Group(), logical.ReadCommand(), logical.WriteCommand(), logical.ListCommand(), logical.DeleteCommand(), run.RunCommand()),
+		under("Common commands", login.Command(), operator.StatusCommand(), kv.Group(), logical.ReadCommand(), logical.WriteCommand(),
+			logical.ListCommand(), logical.DeleteCommand(), run.Command()),
 		under("Your session", login.ContextGroup(), login.WhoamiCommand(), login.LogoutCommand()),
-		under("Access", admin.AuthGroup(), admin.PolicyGroup(), login.TokenGroup(), admin.LeaseGroup(), admin.NamespaceGroup(), admin.AuditGroup()),
-		under("Secrets", admin.SecretsGroup(), logical.PatchCommand(), logical.ScanCommand(), backup.RecoverCommand(), logical.UnwrapCommand(), logical.EventsGroup(), engines.PKIGroup(), engines.SSHCommand(), engines.TransitGroup()),
-		under("Servers", serverCommand(), operatorGroup, operator.MonitorCommand(), operator.DebugCommand(), admin.PluginGroup(), admin.VersionHistoryCommand()),
-		under("Applications and Kubernetes", run.AgentCommand(), proxyCommand(), kubectlCommand(), injectorCommand(), driverCommand(), providerCommand(), tlsCommand()),
-		under("Other commands", cli.CompletionCommand(), pathHelpCommand(), printGroup(), versionCommand(build), cli.Absent("transform"), cli.Absent("hcp")),
+		under("Access", admin.AuthGroup(), admin.PolicyGroup(), login.TokenGroup(), admin.LeaseGroup(), admin.NamespaceGroup(),
+			admin.AuditGroup()),
+		under("Secrets", admin.SecretsGroup(), logical.PatchCommand(), logical.ScanCommand(), backup.RecoverCommand(),
+			logical.UnwrapCommand(), logical.EventsGroup(), engines.PKIGroup(), engines.SSHCommand(), engines.TransitGroup()),
+		under("Servers", serverCommand(), operatorGroup, operator.MonitorCommand(), operator.DebugCommand(), admin.PluginGroup(),
+			admin.VersionHistoryCommand()),
+		under("Applications and Kubernetes", run.AgentCommand(), proxyCommand(), kubectlCommand(), injectorCommand(), driverCommand(),
+			providerCommand(), tlsCommand()),
+		under("Other commands", cli.CompletionCommand(), pathHelpCommand(), printGroup(), versionCommand(build),
+			cli.Absent("transform"), cli.Absent("hcp")),
 	)}
 }
 

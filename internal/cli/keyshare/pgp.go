@@ -13,7 +13,7 @@ import (
 func PGPKeys(files []string) ([]string, error) {
 	var keys []string
 	for _, file := range files {
-		key, err := PgpKey(file)
+		key, err := PGPKey(file)
 		if err != nil {
 			return nil, err
 		}
@@ -22,9 +22,9 @@ func PGPKeys(files []string) ([]string, error) {
 	return keys, nil
 }
 
-// PgpKey reads a PGP public key as the API takes it: base64 of the binary form. A file may hold that, or the
+// PGPKey reads a PGP public key as the API takes it: base64 of the binary form. A file may hold that, or the
 // binary form itself; an armoured key is sent on for the server to judge.
-func PgpKey(file string) (string, error) {
+func PGPKey(file string) (string, error) {
 	if strings.HasPrefix(file, "keybase:") {
 		return "", cli.Usagef("Error reading PGP key %q: Keybase is not supported; save the key in a file and pass the file name", file)
 	}

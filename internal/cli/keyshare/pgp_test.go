@@ -19,14 +19,14 @@ func TestPGPKeyFiles(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := PgpKey("@" + file); err != nil || got != base64.StdEncoding.EncodeToString([]byte(want)) {
+		if got, err := PGPKey("@" + file); err != nil || got != base64.StdEncoding.EncodeToString([]byte(want)) {
 			t.Errorf("%q is sent as %q, %v", content, got, err)
 		}
 	}
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := PgpKey(file); err == nil || !strings.Contains(err.Error(), "is empty") {
+	if _, err := PGPKey(file); err == nil || !strings.Contains(err.Error(), "is empty") {
 		t.Errorf("an empty file: %v", err)
 	}
 }

@@ -188,7 +188,8 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 				"which does not ask the other nodes, and needs paths without their namespace.", page.Node)
 			page.Missing = []nodeNote{{Reason: "unsupported", Message: message}}
 		} else if id != page.Node {
-			return nil, cli.Responsef("Node %s runs an older release, which ignores -node-id. Set -address to node %s.", cli.Printable(page.Node), id)
+			return nil, cli.Responsef("Node %s runs an older release, which ignores -node-id. Set -address to node %s.",
+				cli.Printable(page.Node), id)
 		}
 	}
 	return &page, nil

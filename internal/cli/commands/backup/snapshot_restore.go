@@ -120,7 +120,8 @@ func printSnapshotAge(c *cli.Call, source *snapshotSource) {
 	if err != nil || source.dated { // Vault's snapshots have another format
 		return
 	}
-	fmt.Fprintf(c.Stderr, "The restored snapshot was taken at %s, %s ago.\n", cli.FormatTime(meta.Created), cli.FormatAge(time.Since(meta.Created)))
+	fmt.Fprintf(c.Stderr, "The restored snapshot was taken at %s, %s ago.\n",
+		cli.FormatTime(meta.Created), cli.FormatAge(time.Since(meta.Created)))
 }
 
 // stepsAfterRestore explains how to unseal a server after a restore.

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// forEachKVPath is cli.ForEach. It stops at an error that affects all paths.
-func forEachKVPath[R any](ctx context.Context, names []string, work func(name string) (R, error), collect func(R, error)) error {
+// forEachPath is cli.ForEach. It stops at an error that affects all paths.
+func forEachPath[R any](ctx context.Context, names []string, work func(name string) (R, error), collect func(R, error)) error {
 	return explainStop(ctx, cli.ForEach(names, work, collect, affectsAllPaths))
 }
 
@@ -39,8 +39,8 @@ func isPathDenied(err error) bool {
 	return e.Status == http.StatusForbidden && !e.HasReason("invalid token")
 }
 
-// kvErrorLine returns err as one line of a report.
-func kvErrorLine(err error) string {
+// errorLine returns err as one line of a report.
+func errorLine(err error) string {
 	text := err.Error()
 	if response, ok := errors.AsType[*api.ResponseError](err); ok {
 		reason := strings.Join(strings.Fields(strings.Join(response.Errors, " ")), " ")
@@ -57,7 +57,7 @@ func reportPathErrors(c *cli.Call, errs []error) error {
 	}
 
 	for _, err := range errs {
-		c.Complain("Error: " + kvErrorLine(err))
+		c.Complain("Error: " + errorLine(err))
 	}
 	return cli.Responsef("The result is incomplete: %s could not be read", cli.CountOf(len(errs), "path"))
 }

@@ -47,8 +47,8 @@ type kvClient struct {
 // kvWriteKey marks the context of a request that must not be sent twice.
 type kvWriteKey struct{}
 
-// newKVClient refuses the options that apply only to a single request, and replaces client's retry policy.
-func newKVClient(c *cli.Call, client *api.Client) (*kvClient, error) {
+// newClient refuses the options that apply only to a single request, and replaces client's retry policy.
+func newClient(c *cli.Call, client *api.Client) (*kvClient, error) {
 	switch o := c.Options; {
 	case o.Curl, o.Policy:
 		return nil, cli.Usagef("This command sends many requests: leave out -output-curl-string and -output-policy")
@@ -126,7 +126,7 @@ type kvSecret struct {
 func (s kvSecret) exists() bool { return s.data != nil }
 
 func (s kvSecret) hasDataOf(other kvSecret) bool {
-	return s.exists() == other.exists() && equalKVValues(s.data, other.data)
+	return s.exists() == other.exists() && equalValues(s.data, other.data)
 }
 
 func (s kvSecret) isExpiring() bool { return !s.expires.IsZero() }
@@ -175,15 +175,15 @@ func (k *kvClient) read(ctx context.Context, l cli.KVPath) (kvSecret, error) {
 }
 
 func (k *kvClient) put(ctx context.Context, path string, body map[string]any) error {
-	return sendKVWrite(ctx, func(ctx context.Context) (*api.Secret, error) { return k.logical.WriteWithContext(ctx, path, body) })
+	return sendWrite(ctx, func(ctx context.Context) (*api.Secret, error) { return k.logical.WriteWithContext(ctx, path, body) })
 }
 
 func (k *kvClient) delete(ctx context.Context, path string) error {
-	return sendKVWrite(ctx, func(ctx context.Context) (*api.Secret, error) { return k.logical.DeleteWithContext(ctx, path) })
+	return sendWrite(ctx, func(ctx context.Context) (*api.Secret, error) { return k.logical.DeleteWithContext(ctx, path) })
 }
 
-// sendKVWrite sends a write once. Its error is an unknownOutcomeError, unless the write certainly had no effect.
-func sendKVWrite(ctx context.Context, send func(context.Context) (*api.Secret, error)) error {
+// sendWrite sends a write once. Its error is an unknownOutcomeError, unless the write certainly had no effect.
+func sendWrite(ctx context.Context, send func(context.Context) (*api.Secret, error)) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -218,7 +218,8 @@ func (k *kvClient) locate(ctx context.Context, mount, arg string) (cli.KVPath, e
 	location := cli.MountOf(engine)
 	key, isInMount := strings.CutPrefix(full+"/", location.Mount)
 	if !isInMount {
-		return cli.KVPath{}, cli.Usagef("%s does not start with its mount, %s: pass the namespace with -namespace", cli.VisibleName(full), location)
+		return cli.KVPath{}, cli.Usagef("%s does not start with its mount, %s: pass the namespace with -namespace",
+			cli.VisibleName(full), location)
 	}
 	location.Key = strings.TrimSuffix(key, "/")
 	return location, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvCopyCommand() *cli.Command {
+func copyCommand() *cli.Command {
 	return &cli.Command{
 		Name: "cp", Synopsis: "Copy a secret or folder", Activity: "Copying", Status: cli.StatusEarly,
 		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: cli.Formatted,
@@ -33,7 +33,7 @@ before the write, so stop other writers first.`,
 	}
 }
 
-func kvMoveCommand() *cli.Command {
+func moveCommand() *cli.Command {
 	return &cli.Command{
 		Name: "mv", Synopsis: "Move a secret or folder", Activity: "Moving", Status: cli.StatusEarly,
 		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: cli.Formatted,
@@ -105,7 +105,7 @@ func (k *kvCopy) checkConflicts(ctx context.Context, tree cli.KVTree) error {
 	asCopy := *k
 	asCopy.move = false // a move has the same conflicts, but needs more requests
 	plan := func(name string) (copyResult, error) { return asCopy.transfer(ctx, name, true) }
-	err := forEachKVPath(ctx, tree.Names, plan, func(result copyResult, _ error) {
+	err := forEachPath(ctx, tree.Names, plan, func(result copyResult, _ error) {
 		checked++
 		k.call.StatusLine.Set(fmt.Sprintf("Checking: %d of %d", checked, len(tree.Names)))
 		if result.Outcome == copyConflict {
@@ -133,7 +133,7 @@ func (k *kvCopy) transferAll(ctx context.Context, tree cli.KVTree) error {
 	report := newCopyReport(k)
 	var lastErr error
 	transfer := func(name string) (copyResult, error) { return k.transfer(ctx, name, k.dryRun) }
-	stopped := forEachKVPath(ctx, tree.Names, transfer, func(result copyResult, err error) {
+	stopped := forEachPath(ctx, tree.Names, transfer, func(result copyResult, err error) {
 		lastErr = err
 		report.add(result)
 		k.call.StatusLine.Set(fmt.Sprintf("%s: %d of %d", k.activity, len(report.results), len(tree.Names)))

@@ -13,7 +13,7 @@ func versionsFlag(f *flag.FlagSet, texts *cli.List, usage string) {
 	f.Var(texts, "versions", usage+" Separate them with commas.")
 }
 
-func kvDeleteCommand() *cli.Command {
+func deleteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "delete", Synopsis: "Delete a secret, or some of its versions",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
@@ -51,14 +51,14 @@ Deletes a secret. In KV version 2, the command deletes the current version, or t
 	}
 }
 
-func kvUndeleteCommand() *cli.Command {
+func undeleteCommand() *cli.Command {
 	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to restore.", `
 Restores deleted versions of a secret. Destroyed versions cannot be restored. KV version 2 only.
 
     $ {cmd} -mount=secret -versions=3 app`)
 }
 
-func kvDestroyCommand() *cli.Command {
+func destroyCommand() *cli.Command {
 	return versionsCommand("destroy", "Permanently erase versions", "Destroy", "Versions to destroy.", `
 Permanently erases versions of a secret. "{program} kv undelete" cannot restore them. KV version 2 only.
 

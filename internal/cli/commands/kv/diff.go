@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvDiffCommand() *cli.Command {
+func diffCommand() *cli.Command {
 	return &cli.Command{
 		Name: "diff", Synopsis: "Compare two secrets or folders", Activity: "Comparing", Status: cli.StatusEarly,
 		Usage: "[options] SOURCE TARGET", Min: 2, Max: 2, Output: cli.Formatted, Compares: true,
@@ -85,7 +85,7 @@ func (d *kvDiff) run(ctx context.Context, c *cli.Call, client *api.Client) error
 	failures := tree.Unlisted
 	compared := 0
 	compare := func(name string) (*secretDifference, error) { return d.compare(ctx, name) }
-	err = forEachKVPath(ctx, tree.Names, compare, func(difference *secretDifference, err error) {
+	err = forEachPath(ctx, tree.Names, compare, func(difference *secretDifference, err error) {
 		compared++
 		c.StatusLine.Set(fmt.Sprintf("Comparing: %d of %d", compared, len(tree.Names)))
 		if err != nil {
@@ -162,7 +162,7 @@ func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 	for _, key := range sortedUnion(cli.SortedKeys(source), cli.SortedKeys(target)) {
 		sourceValue, inSource := source[key]
 		targetValue, inTarget := target[key]
-		if inSource && inTarget && equalKVValues(sourceValue, targetValue) {
+		if inSource && inTarget && equalValues(sourceValue, targetValue) {
 			continue
 		}
 

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvEditCommand() *cli.Command {
+func editCommand() *cli.Command {
 	return &cli.Command{
 		Name: "edit", Synopsis: "Change a secret in your editor",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
@@ -35,7 +35,7 @@ it. Closing the terminal discards them. Your editor may keep its own history, su
 			var mount string
 			cli.MountFlag(f, &mount)
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
-				e, err := newKVEdit(ctx, c, client, mount)
+				e, err := newEdit(ctx, c, client, mount)
 				if err != nil {
 					return err
 				}
@@ -60,11 +60,11 @@ type editConflict struct{ current kvSecret }
 
 func (*editConflict) Error() string { return "the secret changed while you were editing it" }
 
-func newKVEdit(ctx context.Context, c *cli.Call, client *api.Client, mount string) (*kvEdit, error) {
+func newEdit(ctx context.Context, c *cli.Call, client *api.Client, mount string) (*kvEdit, error) {
 	if c.Options.NonInteractive && c.ReadPassword != nil {
 		return nil, cli.Usagef("-non-interactive forbids an editor on the terminal: use \"%s kv patch\".", c.Words[0])
 	}
-	kv, err := newKVClient(c, client)
+	kv, err := newClient(c, client)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 
 		written, err := e.storeWithRetries(ctx, data)
 		if err == nil {
-			return true, printKVWritten(e.call, written, e.target.APIPath("data"))
+			return true, printWritten(e.call, written, e.target.APIPath("data"))
 		}
 		if !needsEditing(err) {
 			return false, err
@@ -261,7 +261,7 @@ func (e *kvEdit) store(ctx context.Context, data map[string]any) (*api.Secret, e
 		return nil, err
 	case cli.SameJSON(current.data, e.base.data):
 		return e.write(ctx, data, current.version)
-	case !equalKVValues(current.data, data):
+	case !equalValues(current.data, data):
 		return nil, &editConflict{current}
 	}
 
@@ -280,7 +280,7 @@ func (e *kvEdit) write(ctx context.Context, data map[string]any, version int64) 
 	}
 
 	var written *api.Secret
-	err := sendKVWrite(ctx, func(ctx context.Context) (_ *api.Secret, err error) {
+	err := sendWrite(ctx, func(ctx context.Context) (_ *api.Secret, err error) {
 		written, err = e.client.Logical().WriteWithContext(ctx, path, versioned(data, int(version)))
 		return written, err
 	})
@@ -305,7 +305,7 @@ func (e *kvEdit) warnOfRounding(ctx context.Context, data map[string]any, versio
 	}
 
 	for _, key := range cli.SortedKeys(data) {
-		if !equalKVValues(data[key], stored.data[key]) {
+		if !equalValues(data[key], stored.data[key]) {
 			e.call.Warn(fmt.Sprintf("WARNING! The server rounded a number in %q. Quote it to keep its digits.", key))
 		}
 	}

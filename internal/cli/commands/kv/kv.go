@@ -22,9 +22,9 @@ secret's path within the mount. Alternatively, pass one path that starts with th
     $ {program} kv put -mount=secret app password=s3cret
     $ {program} kv get secret/app`,
 		Sub: []*cli.Command{
-			kvCopyCommand(), kvDeleteCommand(), kvDestroyCommand(), kvDiffCommand(), kvEditCommand(),
-			kvEnableVersioningCommand(), kvGetCommand(), kvListCommand(), kvMetadataGroup(), kvMoveCommand(),
-			kvPatchCommand(), kvPutCommand(), kvRollbackCommand(), kvStaleCommand(), kvUndeleteCommand(),
+			copyCommand(), deleteCommand(), destroyCommand(), diffCommand(), editCommand(),
+			enableVersioningCommand(), getCommand(), listCommand(), metadataGroup(), moveCommand(),
+			patchCommand(), putCommand(), rollbackCommand(), staleCommand(), undeleteCommand(),
 		},
 	}
 }
@@ -53,7 +53,7 @@ func kvText(c *cli.Call, pathTitle, path string, sections ...kvSection) string {
 	return strings.Join(parts, "\n\n")
 }
 
-// rawTable is mapTable without readable durations: what a person stored is shown as it is.
+// rawTable is a table of keys and values without readable durations: what a person stored is shown as it is.
 func rawTable(c *cli.Call, data map[string]any) string {
 	rows := make([]string, 0, len(data))
 	for _, key := range cli.SortedKeys(data) {
@@ -92,7 +92,7 @@ func (r kvRequest) on(mount *string) cli.Action {
 	}).Action()
 }
 
-func kvEnableVersioningCommand() *cli.Command {
+func enableVersioningCommand() *cli.Command {
 	return &cli.Command{
 		Name: "enable-versioning", Synopsis: "Upgrade an engine to version 2", Activity: "Upgrading the engine",
 		Usage: "[options] MOUNT", Min: 1, Max: 1, Output: cli.Formatted,
@@ -109,7 +109,7 @@ func kvEnableVersioningCommand() *cli.Command {
 	}
 }
 
-func kvListCommand() *cli.Command {
+func listCommand() *cli.Command {
 	return &cli.Command{
 		Name: "list", Synopsis: "List the secrets in a folder",
 		Usage: "[options] PATH", Max: 1, Output: cli.Formatted,
@@ -133,7 +133,7 @@ Lists the keys below a path. A key that ends in a slash is a folder. Values are 
 					return cli.Usagef("Name a path to list, such as secret/, or pass -mount")
 				}
 				if *recursive {
-					return listKVTree(ctx, c, client, mount, arg, p)
+					return listTree(ctx, c, client, mount, arg, p)
 				}
 				target, err := cli.ResolveKV(ctx, c, client, mount, arg)
 				if err != nil {
@@ -150,7 +150,7 @@ Lists the keys below a path. A key that ends in a slash is a folder. Values are 
 	}
 }
 
-func kvGetCommand() *cli.Command {
+func getCommand() *cli.Command {
 	return &cli.Command{
 		Name: "get", Synopsis: "Print a secret",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.EnvFormatted,
@@ -192,14 +192,14 @@ nothing to stdout. Check the exit code before you use the output:
 				if secret == nil {
 					return adviseOnFolder(ctx, c, client, target, cli.Responsef("No value found at %s", c.ErrName(path)))
 				}
-				return printKVSecret(c, secret, target)
+				return printSecret(c, secret, target)
 			}).on(&mount)
 		},
 	}
 }
 
-// printKVSecret prints the answer to kv get.
-func printKVSecret(c *cli.Call, secret *api.Secret, target cli.KVPath) error {
+// printSecret prints the answer to kv get.
+func printSecret(c *cli.Call, secret *api.Secret, target cli.KVPath) error {
 	if secret.WrapInfo != nil {
 		return c.PrintSecret(secret)
 	}

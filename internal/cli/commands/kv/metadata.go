@@ -13,15 +13,15 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvMetadataGroup() *cli.Command {
+func metadataGroup() *cli.Command {
 	return &cli.Command{
 		Name: "metadata", Synopsis: "Manage a secret's settings and history",
 		Help: "KV version 2 keeps metadata for each secret: its versions, its limits, and custom key/value pairs.",
-		Sub:  []*cli.Command{kvMetadataDeleteCommand(), kvMetadataGetCommand(), kvMetadataPatchCommand(), kvMetadataPutCommand()},
+		Sub:  []*cli.Command{metadataDeleteCommand(), metadataGetCommand(), metadataPatchCommand(), metadataPutCommand()},
 	}
 }
 
-func kvMetadataGetCommand() *cli.Command {
+func metadataGetCommand() *cli.Command {
 	return &cli.Command{
 		Name: "get", Synopsis: "Print a secret's settings and versions",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
@@ -123,7 +123,7 @@ func (m *metadataFlags) body(c *cli.Call) map[string]any {
 	return m.custom.AddTo(body)
 }
 
-func kvMetadataPutCommand() *cli.Command {
+func metadataPutCommand() *cli.Command {
 	return &cli.Command{
 		Name: "put", Synopsis: "Configure a secret's settings",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Formatted,
@@ -135,7 +135,7 @@ Writes a secret's settings. The secret does not have to exist yet. -custom-metad
 	}
 }
 
-func kvMetadataPatchCommand() *cli.Command {
+func metadataPatchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "patch", Synopsis: "Change some of a secret's settings",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Formatted,
@@ -174,7 +174,7 @@ func metadataSetup(patch bool) func(*flag.FlagSet) cli.Action {
 	}
 }
 
-func kvMetadataDeleteCommand() *cli.Command {
+func metadataDeleteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "delete", Synopsis: "Erase a secret with its whole history",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Plain,

@@ -39,7 +39,7 @@ func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) e
 
 	var err error
 	p.call = c
-	if p.client, err = newKVClient(c, client); err != nil {
+	if p.client, err = newClient(c, client); err != nil {
 		return err
 	}
 	if p.source, err = p.client.locate(ctx, p.mount, c.Args[0]); err != nil {

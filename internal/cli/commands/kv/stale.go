@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvStaleCommand() *cli.Command {
+func staleCommand() *cli.Command {
 	return &cli.Command{
 		Name: "stale", Synopsis: "List secrets that are unused or due for rotation", Activity: "Checking secrets",
 		Usage: "[options] [PATH]", Max: 1, Output: cli.Formatted,

@@ -82,7 +82,7 @@ func (t *kvTransfer) fail(err error) (copyResult, error) {
 		t.result.Outcome = copyPending
 		return t.result, err
 	}
-	t.result.Error = kvErrorLine(err)
+	t.result.Error = errorLine(err)
 	return t.result, err
 }
 
@@ -162,8 +162,8 @@ func (t *kvTransfer) copyData(ctx context.Context) (copyOutcome, error) {
 		t.copied = existing
 		return copyUnchanged, nil
 	case overwrites && !t.force: // a new version can push out the oldest
-		return "", cli.Responsef("%s was kept: it expires, but %s has the same data and never expires. To write an expiring version there, add -force",
-			t.source, t.target)
+		return "", cli.Responsef("%s was kept: it expires, but %s has the same data and never expires. "+
+			"To write an expiring version there, add -force", t.source, t.target)
 	case t.dryRun:
 		t.result.Overwritten = overwrites
 		return copyCopied, nil
@@ -218,13 +218,13 @@ func (t *kvTransfer) copyCustomMetadata(ctx context.Context) error {
 	maps.Copy(merged, existing)
 	for _, key := range cli.SortedKeys(wanted) {
 		value, isSet := existing[key]
-		if isSet && !t.force && !equalKVValues(value, wanted[key]) {
+		if isSet && !t.force && !equalValues(value, wanted[key]) {
 			t.warnf("%s keeps its own custom metadata %q. Only -force overwrites it.", t.target, key)
 			continue
 		}
 		merged[key] = wanted[key]
 	}
-	t.newMetadata = !equalKVValues(merged, existing)
+	t.newMetadata = !equalValues(merged, existing)
 	if t.dryRun || !t.newMetadata {
 		return nil
 	}
@@ -236,7 +236,7 @@ func (t *kvTransfer) copyCustomMetadata(ctx context.Context) error {
 	case affectsAllPaths(err):
 		return fmt.Errorf("cannot write the custom metadata of %s: %w", t.target, err)
 	case err != nil:
-		t.warnf("The custom metadata of %s is not copied: %s.", t.source, kvErrorLine(err))
+		t.warnf("The custom metadata of %s is not copied: %s.", t.source, errorLine(err))
 		t.newMetadata = false
 	}
 	return nil

@@ -65,8 +65,8 @@ func (t *kvTransfer) plannedLifetime(ctx context.Context, plan *settingsPlan) (t
 }
 
 func (t *kvTransfer) permanentCopyError(ending string) error {
-	return cli.Responsef(`%s was kept: it expires at %s, because of delete_version_after, but %s %s, or use "vault kv cp" for a permanent copy`,
-		t.source, expiryTime(t.original), t.target, ending)
+	return cli.Responsef(`%s was kept: it expires at %s, because of delete_version_after, but %s %s, `+
+		`or use "vault kv cp" for a permanent copy`, t.source, expiryTime(t.original), t.target, ending)
 }
 
 // checkExpiry compares when the source and its copy are deleted. A move keeps the source if the copy expires sooner, or never.

@@ -111,7 +111,7 @@ func (t *kvTransfer) planSettings(ctx context.Context, target kvSecret) (*settin
 		switch {
 		case plan.own[name] == nil && target.version == 0:
 			plan.added[name] = value
-		case !equalKVValues(plan.own[name], value):
+		case !equalValues(plan.own[name], value):
 			plan.lost[name] = value
 		}
 	}
@@ -157,7 +157,7 @@ func (t *kvTransfer) writeSettings(ctx context.Context) error {
 	}
 
 	if err != nil {
-		t.warnOfSettings(settings, kvErrorLine(err))
+		t.warnOfSettings(settings, errorLine(err))
 	}
 	t.newSettings = nil
 	return nil

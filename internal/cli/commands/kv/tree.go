@@ -43,15 +43,15 @@ func (k *kvClient) walk(ctx context.Context, root cli.KVPath, query url.Values) 
 	return tree, explainStop(ctx, err)
 }
 
-// listKVTree is kv list -recursive.
-func listKVTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg string, p cli.Page) error {
+// listTree is kv list -recursive.
+func listTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg string, p cli.Page) error {
 	if p.After != "" || p.Limit != 0 {
 		return cli.Usagef("-recursive lists all secrets: leave out -after and -limit")
 	}
 	stopStatus := cli.ShowStatus(c, "Listing", cli.StatusEarly)
 	defer stopStatus()
 
-	kv, err := newKVClient(c, client)
+	kv, err := newClient(c, client)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func listKVTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg
 		if root.Key == "" {
 			path += "/"
 		}
-		if !c.ErrIsTerminal { // printKeys quotes it for a terminal
+		if !c.ErrIsTerminal { // PrintKeys quotes it for a terminal
 			path = cli.VisibleName(path)
 		}
 		return c.PrintKeys(nil, path)

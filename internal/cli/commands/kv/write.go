@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-func kvPutCommand() *cli.Command {
+func putCommand() *cli.Command {
 	return &cli.Command{
 		Name: "put", Synopsis: "Store a secret",
 		Usage: "[options] KEY [DATA]", Min: 1, Max: -1, Output: cli.Fielded,
@@ -56,7 +56,7 @@ Ctrl-D. They keep all their newlines. To type several lines, pass -non-interacti
 				if err != nil {
 					return cli.APIError("Error writing data to "+c.ErrName(path), err)
 				}
-				return printKVWritten(c, secret, path)
+				return printWritten(c, secret, path)
 			}).on(&mount)
 		},
 	}
@@ -84,8 +84,8 @@ func versioned(data map[string]any, cas int) map[string]any {
 	return map[string]any{"data": data, "options": options}
 }
 
-// printKVWritten prints the answer to a write: of version 2 what is known of the new version, of version 1 nothing.
-func printKVWritten(c *cli.Call, secret *api.Secret, path string) error {
+// printWritten prints the answer to a write: of version 2 what is known of the new version, of version 1 nothing.
+func printWritten(c *cli.Call, secret *api.Secret, path string) error {
 	if secret == nil || len(secret.Data) == 0 || secret.WrapInfo != nil || c.Options.Field != "" {
 		return cli.PrintWritten(c, secret, path)
 	}
@@ -95,7 +95,7 @@ func printKVWritten(c *cli.Call, secret *api.Secret, path string) error {
 	})
 }
 
-func kvPatchCommand() *cli.Command {
+func patchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "patch", Synopsis: "Change some values of a secret",
 		Usage: "[options] KEY [DATA]", Min: 1, Max: -1, Output: cli.Fielded,
@@ -146,7 +146,7 @@ func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, targ
 	if secret == nil {
 		return cli.Responsef("No value found at %s", c.ErrName(path))
 	}
-	return printKVWritten(c, secret, path)
+	return printWritten(c, secret, path)
 }
 
 func (p *kvPatch) send(ctx context.Context, c *cli.Call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
@@ -215,7 +215,7 @@ func readVersion(ctx context.Context, client *api.Client, path string, n int) (d
 	return data, int(parsed), nil
 }
 
-func kvRollbackCommand() *cli.Command {
+func rollbackCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rollback", Synopsis: "Make an older version the current one",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
@@ -235,13 +235,13 @@ Writes the data of an older version as a new version. KV version 2 only.
 				if err := target.RequireV2("Rollback"); err != nil {
 					return err
 				}
-				return rollbackKV(ctx, c, client, target.APIPath("data"), version)
+				return rollback(ctx, c, client, target.APIPath("data"), version)
 			}).on(&mount)
 		},
 	}
 }
 
-func rollbackKV(ctx context.Context, c *cli.Call, client *api.Client, path string, version int) error {
+func rollback(ctx context.Context, c *cli.Call, client *api.Client, path string, version int) error {
 	cli.AlsoNeeds(c, path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {

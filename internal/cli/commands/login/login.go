@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/mfa"
 )
 
-func LoginCommand() *cli.Command {
+func Command() *cli.Command {
 	return &cli.Command{
 		Name: "login", Synopsis: "Log in and save the token",
 		Usage: "[options] [AUTH K=V...]", Max: -1, Output: cli.Fielded,

@@ -25,7 +25,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
-// tlsRecorder is a fakeServer behind TLS. It records the name and the client certificate of a connection as headers.
+// tlsRecorder is a FakeServer behind TLS. It records the name and the client certificate of a connection as headers.
 type tlsRecorder struct {
 	*clitest.FakeServer
 	ca, key string // files; ca is also usable as a client certificate

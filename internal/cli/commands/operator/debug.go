@@ -31,7 +31,11 @@ far.
 
     $ {cmd} -duration=1m -interval=10s -target=metrics -target=pprof`,
 		Setup: func(f *flag.FlagSet) cli.Action {
-			d := debugRun{duration: cli.TTL{Duration: 2 * time.Minute}, interval: cli.TTL{Duration: 30 * time.Second}, metricsInterval: cli.TTL{Duration: 10 * time.Second}}
+			d := debugRun{
+				duration:        cli.TTL{Duration: 2 * time.Minute},
+				interval:        cli.TTL{Duration: 30 * time.Second},
+				metricsInterval: cli.TTL{Duration: 10 * time.Second},
+			}
 			f.BoolVar(&d.compress, "compress", true, "Pack the collected files into one .tar.gz archive.")
 			f.Var(&d.duration, "duration", "How long to collect data. The default is 2m.")
 			f.Var(&d.interval, "interval", "Interval between samples. The default is 30s. Each CPU profile and trace runs for one interval, up to 30s. Metrics use -metrics-interval instead.")

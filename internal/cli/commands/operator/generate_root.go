@@ -136,7 +136,7 @@ func (g *generateRoot) begin(ctx context.Context, c *cli.Call, client *api.Clien
 	key := ""
 	if g.pgpKey != "" {
 		var err error
-		if key, err = keyshare.PgpKey(g.pgpKey); err != nil {
+		if key, err = keyshare.PGPKey(g.pgpKey); err != nil {
 			return err
 		}
 	}

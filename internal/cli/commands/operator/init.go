@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
 )
 
-func operatorInitCommand() *cli.Command {
+func initCommand() *cli.Command {
 	return &cli.Command{
 		Name: "init", Synopsis: "Set up a new cluster and print its keys",
 		Usage: "[options]", Output: cli.Formatted,
@@ -63,7 +63,7 @@ server.
 					return err
 				}
 				if request.RootTokenPGPKey != "" {
-					if request.RootTokenPGPKey, err = keyshare.PgpKey(request.RootTokenPGPKey); err != nil {
+					if request.RootTokenPGPKey, err = keyshare.PGPKey(request.RootTokenPGPKey); err != nil {
 						return err
 					}
 				}

@@ -17,7 +17,7 @@ func Group(setup, snapshots, export, importData *cli.Command) *cli.Command {
 		Name: "operator", Synopsis: "Set up and maintain a cluster",
 		Help: "Initializes, unseals and seals servers, rotates their keys, and manages the cluster.",
 		Sub: []*cli.Command{
-			operatorInitCommand(), setup, keyStatusCommand(), membersCommand(), raftGroup(snapshots), sealCommand(), sealsGroup(), stepDownCommand(),
+			initCommand(), setup, keyStatusCommand(), membersCommand(), raftGroup(snapshots), sealCommand(), sealsGroup(), stepDownCommand(),
 			unsealCommand(), rekeyCommand(), rotateCommand(), generateRootCommand(),
 			diagnoseCommand(), doctorCommand(), export, importData, cli.Absent("migrate"), cli.Absent("usage"), cli.Absent("utilization"),
 		},

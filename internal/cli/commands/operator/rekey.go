@@ -280,7 +280,8 @@ func rekeyText(st *api.RekeyStatusResponse) string {
 		} else {
 			rows = append(rows, cli.Row("Rekey Progress", progress(st.Progress, st.Required)))
 		}
-		rows = append(rows, cli.Row("New Shares", st.N), cli.Row("New Threshold", st.T), cli.Row("Verification Required", st.VerificationRequired))
+		rows = append(rows, cli.Row("New Shares", st.N), cli.Row("New Threshold", st.T),
+			cli.Row("Verification Required", st.VerificationRequired))
 	}
 	if len(st.PGPFingerprints) > 0 {
 		rows = append(rows, cli.Row("PGP Fingerprints", st.PGPFingerprints), cli.Row("Backup", st.Backup))

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// AgentCommand is listed only for its help, like serverCommand. Its subcommand generate-config is an ordinary client command.
+// AgentCommand is listed only for its help, like "server". Its subcommand generate-config is an ordinary client command.
 func AgentCommand() *cli.Command {
 	return &cli.Command{
 		Name: "agent", Synopsis: "Run an agent that supplies secrets to files and processes", Program: true,

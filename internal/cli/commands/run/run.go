@@ -27,7 +27,7 @@ import (
 
 const exitCannotRun = 126 // the code that shells use
 
-func RunCommand() *cli.Command {
+func Command() *cli.Command {
 	return &cli.Command{
 		Name: "run", Synopsis: "Run a program with secrets as environment variables",
 		Usage: "[options] [-env=NAME=PATH#FIELD]... [-env-file=FILE]... -- COMMAND [ARGS...]",
