@@ -63,3 +63,17 @@ func TokenAsAuth(secret *api.Secret, token string) (*api.Secret, error) {
 		},
 	}, nil
 }
+
+// DataOf takes the result of a request, and returns its data. That is nil if the server has nothing at the path.
+func DataOf(secret *api.Secret, err error) (map[string]any, error) {
+	if secret == nil || err != nil {
+		return nil, err
+	}
+	return secret.Data, nil
+}
+
+// Decode converts a part of a response into out.
+func Decode(value, out any) error {
+	text, _ := json.Marshal(value) // cannot fail: it was decoded from JSON
+	return json.Unmarshal(text, out)
+}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // InitRequest is the body of sys/init, with the field that the client library lacks.
@@ -20,20 +22,12 @@ type initResponse struct {
 }
 
 func PostInit(ctx context.Context, client *api.Client, request *InitRequest) (out initResponse, err error) {
-	req := client.NewRequest(http.MethodPut, "/v1/sys/init")
-	if err := req.SetJSONBody(request); err != nil {
-		return out, err
-	}
 	if timeout := client.ClientTimeout(); timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	//lint:ignore SA1019 WriteRaw cancels the request before its body is read, which could lose the keys
-	resp, err := client.RawRequestWithContext(ctx, req)
-	if err != nil {
-		return out, err
-	}
-	defer resp.Body.Close()
-	return out, resp.DecodeJSON(&out)
+	// WriteRaw cancels the request before its body is read, which could lose the keys.
+	err = cli.RequestJSON(ctx, client, http.MethodPut, "sys/init", request, &out)
+	return out, err
 }

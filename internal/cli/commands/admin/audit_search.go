@@ -172,12 +172,8 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 			"An older release searches only from the root namespace.")
 	}
 
-	text, err := json.Marshal(secret.Data)
-	if err != nil {
-		return nil, cli.APIError("Error decoding the audit records", err)
-	}
 	var page auditResults
-	if err := json.Unmarshal(text, &page); err != nil {
+	if err := cli.Decode(secret.Data, &page); err != nil {
 		return nil, cli.APIError("Error decoding the audit records", err)
 	}
 

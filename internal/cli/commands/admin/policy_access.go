@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"net/http"
 	"strconv"
@@ -92,8 +91,7 @@ func printAccessReport[T any](
 	}
 
 	var report T
-	raw, _ := json.Marshal(secret.Data) // cannot fail: it was decoded from JSON
-	if err := json.Unmarshal(raw, &report); err != nil {
+	if err := cli.Decode(secret.Data, &report); err != nil {
 		return nil, cli.Responsef("Error decoding the response of %s: %w", path, err)
 	}
 

@@ -178,11 +178,8 @@ func (o *recoverOptions) listBelow(ctx context.Context, c *cli.Call, client *api
 	query := cli.SnapshotID(o.snapshotID).AddTo(url.Values{"list": {"true"}}, c, root.APIPath("metadata"))
 	list := func(folder string) ([]string, error) {
 		path := root.Child(folder).APIPath("metadata")
-		secret, err := client.Logical().ReadWithDataWithContext(ctx, path, query)
-		if secret == nil || err != nil {
-			return nil, cli.APIError("Error listing "+c.ErrName(path), err)
-		}
-		return cli.Strings(secret.Data["keys"]), nil
+		data, err := cli.DataOf(client.Logical().ReadWithDataWithContext(ctx, path, query))
+		return cli.Strings(data["keys"]), cli.APIError("Error listing "+c.ErrName(path), err)
 	}
 
 	tree, err := cli.KVWalker{List: list}.Walk(root)

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -133,13 +132,9 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 
 // listSchedule warns if the schedule's last snapshot is not listed. After a failover, it can be on another node's disk.
 func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]scheduledSnapshot, error) {
-	status, err := s.root.Logical().ReadWithContext(ctx, sysapi.SnapshotAutoPath+"status/"+name)
+	last, err := lastSnapshotURL(ctx, s.root, name)
 	if err != nil {
 		return nil, err
-	}
-	var last string
-	if status != nil {
-		last, _ = status.Data["last_snapshot_url"].(string)
 	}
 
 	listed, err := listScheduled(ctx, s.root, name)
@@ -165,11 +160,7 @@ func listScheduled(ctx context.Context, client *api.Client, schedule string) (sn
 		return nil, errors.New("the schedule does not exist")
 	}
 
-	text, err := json.Marshal(secret.Data["snapshots"])
-	if err != nil {
-		return nil, err
-	}
-	if err := json.Unmarshal(text, &snapshots); err != nil {
+	if err := cli.Decode(secret.Data["snapshots"], &snapshots); err != nil {
 		return nil, err
 	}
 
@@ -387,19 +378,11 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 }
 
 func readFields(ctx context.Context, client *api.Client, t cli.KVPath, query map[string][]string) (map[string]any, error) {
-	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.APIPath("data"), query)
-	if err != nil {
-		return nil, err
+	data, err := cli.DataOf(client.Logical().ReadWithDataWithContext(ctx, t.APIPath("data"), query))
+	if t.V2 {
+		data, _ = data["data"].(map[string]any)
 	}
-	if secret == nil {
-		return nil, nil
-	}
-
-	if !t.V2 {
-		return secret.Data, nil
-	}
-	fields, _ := secret.Data["data"].(map[string]any)
-	return fields, nil
+	return data, err
 }
 
 // searchRules returns the rules that the search needs in the root namespace, for -output-policy.

@@ -63,7 +63,7 @@ func runBackup(ctx context.Context, c *cli.Call, client *api.Client) (err error)
 			return err // holds the intercepted request
 		}
 
-		results[i].URL, err = backupURL(secret, err)
+		results[i].URL, err = backupURL(cli.DataOf(secret, err))
 		if err != nil {
 			results[i].Error = err.Error()
 			failures = append(failures, c.ErrorText(cli.APIError("Error backing up with the schedule "+name, err)))
@@ -84,25 +84,17 @@ func runBackup(ctx context.Context, c *cli.Call, client *api.Client) (err error)
 }
 
 // backupURL returns the snapshot's URL from the result of a backup request.
-func backupURL(secret *api.Secret, err error) (string, error) {
+func backupURL(data map[string]any, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if secret != nil {
-		if url, _ := secret.Data["url"].(string); url != "" {
-			return url, nil
-		}
+	if url, _ := data["url"].(string); url != "" {
+		return url, nil
 	}
 	return "", errors.New("the server's response has no snapshot URL")
 }
 
 func listSchedules(ctx context.Context, client *api.Client) ([]string, error) {
-	secret, err := client.Logical().ListWithContext(ctx, sysapi.SnapshotAutoPath+"config")
-	if err != nil {
-		return nil, cli.APIError("Error listing the snapshot schedules", err)
-	}
-	if secret == nil {
-		return nil, nil
-	}
-	return cli.Strings(secret.Data["keys"]), nil
+	data, err := cli.DataOf(client.Logical().ListWithContext(ctx, sysapi.SnapshotAutoPath+"config"))
+	return cli.Strings(data["keys"]), cli.APIError("Error listing the snapshot schedules", err)
 }

@@ -77,10 +77,9 @@ func snapshotLoadCommand() *cli.Command {
 
 func loadSnapshot(ctx context.Context, c *cli.Call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
 	// Fail early: the server would refuse only during the upload, after the download. A token that cannot list gets that late error.
-	if loaded, _ := client.Logical().ListWithContext(ctx, snapshotLoadPath); loaded != nil {
-		if ids, _ := loaded.Data["keys"].([]any); len(ids) > 0 {
-			return nil, fmt.Errorf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %v" first`, ids[0])
-		}
+	loaded, _ := cli.DataOf(client.Logical().ListWithContext(ctx, snapshotLoadPath))
+	if ids, _ := loaded["keys"].([]any); len(ids) > 0 {
+		return nil, fmt.Errorf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %v" first`, ids[0])
 	}
 
 	source, err := openSnapshot(ctx, c, selection)
@@ -106,12 +105,9 @@ func loadScheduled(ctx context.Context, c *cli.Call, client *api.Client, schedul
 	cli.AlsoNeeds(c, snapshotLoadPath+"/*", "read")
 	if url == "" {
 		cli.AlsoNeeds(c, sysapi.SnapshotAutoPath+"snapshot-load/"+schedule, "update")
-		status, err = client.Logical().ReadWithContext(ctx, sysapi.SnapshotAutoPath+"status/"+schedule)
+		url, err = lastSnapshotURL(ctx, client, schedule)
 		if err != nil {
 			return nil, err
-		}
-		if status != nil {
-			url, _ = status.Data["last_snapshot_url"].(string)
 		}
 		if url == "" {
 			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. "+
@@ -152,6 +148,13 @@ func loadScheduled(ctx context.Context, c *cli.Call, client *api.Client, schedul
 		return nil, fmt.Errorf("%v", status.Data["error"])
 	}
 	return status, nil
+}
+
+// lastSnapshotURL returns "" if the schedule does not exist, or has taken no snapshot.
+func lastSnapshotURL(ctx context.Context, client *api.Client, schedule string) (string, error) {
+	status, err := cli.DataOf(client.Logical().ReadWithContext(ctx, sysapi.SnapshotAutoPath+"status/"+schedule))
+	url, _ := status["last_snapshot_url"].(string)
+	return url, err
 }
 
 // unloadSnapshot cleans up a snapshot that this command loaded, even after an interrupt.

@@ -67,25 +67,17 @@ func readPKICertificate(ctx context.Context, client *api.Client, path string) (*
 
 // pemChain returns the certificate of a response, followed by its ca_chain, which may repeat it.
 func pemChain(secret *api.Secret) []string {
-	all := []string{fmt.Sprint(secret.Data["certificate"])}
-	chain, _ := secret.Data["ca_chain"].([]any)
-	for _, cert := range chain {
-		all = append(all, fmt.Sprint(cert))
-	}
-	return all
+	return append([]string{fmt.Sprint(secret.Data["certificate"])}, cli.Strings(secret.Data["ca_chain"])...)
 }
 
 // listIssuers returns the IDs of a mount's issuers, and their names by ID.
 func listIssuers(ctx context.Context, client *api.Client, mount string) (ids []string, names map[string]string, err error) {
-	secret, err := client.Logical().ListWithContext(ctx, mount+"/issuers")
+	data, err := cli.DataOf(client.Logical().ListWithContext(ctx, mount+"/issuers"))
 	if err != nil {
 		return nil, nil, cli.Usagef("Error listing the issuers of %s: %w", mount, err)
 	}
-	if secret == nil {
-		return nil, nil, nil
-	}
 
-	all, _ := secret.Data["key_info"].(map[string]any)
+	all, _ := data["key_info"].(map[string]any)
 	names = map[string]string{}
 	for id, info := range all {
 		fields, _ := info.(map[string]any)

@@ -127,15 +127,12 @@ func (t *kvTransfer) warnOfSettings(lost kvSettings, reason string) {
 // writeSettingsFirst creates the target's metadata before its data. It checks that the data can follow, so that no empty entry stays.
 func (t *kvTransfer) writeSettingsFirst(ctx context.Context) error {
 	path := t.target.APIPath("data")
-	response, err := t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}})
+	data, err := cli.DataOf(t.client.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"paths": []string{path}}))
 	if affectsAllPaths(err) {
 		return fmt.Errorf("cannot check the capabilities on %s: %w", cli.VisibleName(path), err)
 	}
 
-	var granted []string // empty if the token may not ask
-	if response != nil {
-		granted = cli.Strings(response.Data[path])
-	}
+	granted := cli.Strings(data[path]) // empty if the token may not ask
 	mayWrite := slices.Contains(granted, "update") || slices.Contains(granted, "root")
 	if len(granted) > 0 && !mayWrite {
 		return cli.Responsef("cannot write %s after its settings: the token needs the update capability on %s", t.target, cli.VisibleName(path))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -36,13 +37,7 @@ func (o object) text(name string) string {
 	return s
 }
 
-func (o object) list(name string) (out []string) {
-	items, _ := o[name].([]any)
-	for _, item := range items {
-		out = append(out, fmt.Sprint(item))
-	}
-	return out
-}
+func (o object) list(name string) []string { return cli.Strings(o[name]) }
 
 func (o object) hasHeader(list, header string) bool {
 	return slices.ContainsFunc(o.list(list), func(h string) bool { return strings.EqualFold(h, header) })
@@ -68,14 +63,9 @@ func (m *mount) fetch(ctx context.Context, path string, list bool) (object, erro
 	if list {
 		send = m.client.Logical().ListWithContext
 	}
-	secret, err := send(ctx, path)
-
-	r := response{err: err}
-	if secret != nil {
-		r.data = secret.Data
-	}
-	m.responses[path] = r
-	return r.data, r.err
+	data, err := cli.DataOf(send(ctx, path))
+	m.responses[path] = response{data, err}
+	return data, err
 }
 
 // loadIssuers needs no permissions: issuers are public.
@@ -148,9 +138,8 @@ func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
 		return data, true
 	}
 
-	refusal, refused := errors.AsType[*api.ResponseError](err)
 	switch {
-	case refused && refusal.StatusCode == http.StatusForbidden:
+	case cli.IsStatus(err, http.StatusForbidden):
 		capability := "read"
 		if list {
 			capability = "list"

@@ -16,26 +16,13 @@ import (
 )
 
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
-	secret, err := client.Logical().ListWithContext(ctx, apiPath)
-	if err != nil {
-		return nil, err
-	}
-	if secret == nil {
-		return nil, nil
-	}
-	return asStrings(secret.Data["keys"]), nil
+	data, err := cli.DataOf(client.Logical().ListWithContext(ctx, apiPath))
+	return asStrings(data["keys"]), err
 }
 
 // read returns the data at a path, or nil if the path does not exist.
 func read(ctx context.Context, client *api.Client, apiPath string) (map[string]any, error) {
-	secret, err := client.Logical().ReadWithContext(ctx, apiPath)
-	if err != nil {
-		return nil, err
-	}
-	if secret == nil {
-		return nil, nil
-	}
-	return secret.Data, nil
+	return cli.DataOf(client.Logical().ReadWithContext(ctx, apiPath))
 }
 
 // summarizeError describes a failed request in one line.

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a policy or MFA requirement
@@ -102,14 +104,7 @@ func (r *namespaceCopy) pruneIdentities(ctx context.Context, kind string, names 
 
 // lookupIdentity finds an entity or group by name on the new server. It returns nil if there is none.
 func (r *namespaceCopy) lookupIdentity(ctx context.Context, kind, name string) (map[string]any, error) {
-	secret, err := r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name})
-	if err != nil {
-		return nil, err
-	}
-	if secret == nil {
-		return nil, nil
-	}
-	return secret.Data, nil
+	return cli.DataOf(r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name}))
 }
 
 // restrictGroup records that an access control on a group, and thus on its members, was not copied. For an external group, it also

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // copySecretV2 copies a KV v2 secret if it has changed.
@@ -218,14 +219,8 @@ func (s *versionedSecret) readMissingVersions(ctx context.Context) (complete boo
 // readVersion returns the data of version n, or nil if the server returns none.
 func (s *versionedSecret) readVersion(ctx context.Context, client *api.Client, n int64) (map[string]any, error) {
 	query := map[string][]string{"version": {strconv.FormatInt(n, 10)}}
-	secret, err := client.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, query)
-	if err != nil {
-		return nil, err
-	}
-	if secret == nil {
-		return nil, nil
-	}
-	return asMap(secret.Data["data"]), nil
+	data, err := cli.DataOf(client.Logical().ReadWithDataWithContext(ctx, s.path+"data/"+s.name, query))
+	return asMap(data["data"]), err
 }
 
 // secretSettings are the metadata fields that are copied with a secret.
