@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"net/http"
@@ -45,9 +46,7 @@ that is already running uses the new registration after "{program} plugin reload
 						return err
 					}
 				}
-				if in.Command == "" {
-					in.Command = in.Name
-				}
+				in.Command = cmp.Or(in.Command, in.Name)
 
 				resp, err := client.Sys().RegisterPluginWithContextDetailed(ctx, &in)
 				if err != nil {

@@ -103,7 +103,7 @@ func (o *recoverOptions) run(ctx context.Context, c *cli.Call, client *api.Clien
 	case isFolder && !o.recursive:
 		return cli.Usagef("%s is a folder: add -recursive", c.Args[0])
 	case o.snapshotID == "":
-		return o.searchAndRecover(ctx, c, client, source, target)
+		return o.newSearch(c, client, source, target).searchAndRecover(ctx)
 	}
 
 	if err := o.checkServer(ctx, c, client); err != nil {
@@ -111,7 +111,8 @@ func (o *recoverOptions) run(ctx context.Context, c *cli.Call, client *api.Clien
 	}
 
 	if o.recursive {
-		return o.recoverFolder(ctx, c, client, source, target)
+		s := o.newSearch(c, client, source, target)
+		return s.finishReport(s.recoverUnsettled(ctx, ""))
 	}
 	return o.recoverPath(ctx, c, client, source, target)
 }

@@ -67,14 +67,6 @@ func (o *recoverOptions) adviseRecursive(ctx context.Context, c *cli.Call, clien
 	return err
 }
 
-// recoverFolder recovers a folder from the snapshot o.snapshotID.
-func (o *recoverOptions) recoverFolder(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVPath) error {
-	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
-	s := snapshotSearch{options: *o, call: c, client: client, source: source, target: target, report: folderReport{}}
-	err := s.recoverUnsettled(ctx, "")
-	return s.finishReport(err)
-}
-
 // recoverUnsettled sends one request for each unsettled path in the loaded snapshot's folder. A rejected path does not stop the others.
 func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string) error {
 	names, err := s.options.listBelow(ctx, s.call, s.client, s.source)

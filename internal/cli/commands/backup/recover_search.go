@@ -37,9 +37,9 @@ type snapshotSearch struct {
 	report         folderReport // empty without -recursive
 }
 
-func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, client *api.Client, source, target cli.KVPath) error {
-	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
-	s := snapshotSearch{
+func (o *recoverOptions) newSearch(c *cli.Call, client *api.Client, source, target cli.KVPath) snapshotSearch {
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
+	return snapshotSearch{
 		options: *o,
 		call:    c,
 		client:  client,
@@ -48,6 +48,9 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, clie
 		target:  target,
 		report:  folderReport{},
 	}
+}
+
+func (s snapshotSearch) searchAndRecover(ctx context.Context) error {
 
 	snapshots, err := s.list(ctx)
 	if err != nil {
@@ -63,7 +66,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, clie
 			continue
 		}
 
-		if !o.recursive {
+		if !s.options.recursive {
 			return nil
 		}
 		err = s.recoverOlder(ctx, snapshots[i+1:], plan)
@@ -71,11 +74,11 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *cli.Call, clie
 	}
 
 	advice := "Check the path"
-	if !o.recursive {
+	if !s.options.recursive {
 		advice += ". If it is a folder, add -recursive"
 	}
 	return cli.Responsef("Nothing was recovered: searched %s, and found no earlier value to recover at %s. %s",
-		cli.CountOf(len(snapshots), "snapshot"), source.APIPath("data"), advice)
+		cli.CountOf(len(snapshots), "snapshot"), s.source.APIPath("data"), advice)
 }
 
 // list returns this cluster's snapshots, newest first. Those that no schedule is known to have written come last.

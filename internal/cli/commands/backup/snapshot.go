@@ -135,11 +135,7 @@ server and no unseal key, and decrypts nothing. To check that every record decry
 			depth := f.Int("depth", 2, "Number of path segments to group the storage keys by.")
 			filter := f.String("filter", "", "Count only the storage keys that begin with this prefix.")
 			selection := declareSelection(f)
-			useFormat := declareLocalFormat(f)
-			return func(ctx context.Context, c *cli.Call) error {
-				if err := useFormat(c); err != nil {
-					return err
-				}
+			return withLocalFormat(f, func(ctx context.Context, c *cli.Call) error {
 				if *depth < 1 {
 					return cli.Usagef("-depth must be at least 1")
 				}
@@ -159,7 +155,7 @@ server and no unseal key, and decrypts nothing. To check that every record decry
 					found.Stats = nil
 				}
 				return c.Print(found, func() string { return found.table(*details) })
-			}
+			})
 		},
 	}
 }

@@ -42,17 +42,12 @@ func snapshotDiffCommand() *cli.Command {
 		Help: snapshotDiffHelp,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			keys := declareSnapshotKeys(f)
-			useFormat := declareLocalFormat(f)
-
-			return func(ctx context.Context, c *cli.Call) error {
-				if err := useFormat(c); err != nil {
-					return err
-				}
+			return withLocalFormat(f, func(ctx context.Context, c *cli.Call) error {
 				if err := keys.readFile(c); err != nil {
 					return err
 				}
 				return diffSnapshots(ctx, c, keys)
-			}
+			})
 		},
 	}
 }

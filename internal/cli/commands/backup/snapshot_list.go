@@ -34,12 +34,7 @@ func snapshotListCommand() *cli.Command {
 		Help: snapshotListHelp,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			selection := declareSelection(f)
-			useFormat := declareLocalFormat(f)
-
-			return func(ctx context.Context, c *cli.Call) error {
-				if err := useFormat(c); err != nil {
-					return err
-				}
+			return withLocalFormat(f, func(ctx context.Context, c *cli.Call) error {
 
 				b, err := openBucket(c, selection)
 				if err != nil {
@@ -52,7 +47,7 @@ func snapshotListCommand() *cli.Command {
 					return b.describeError("Error listing the snapshots", err)
 				}
 				return printSnapshots(c, list)
-			}
+			})
 		},
 	}
 }

@@ -64,12 +64,7 @@ func snapshotVerifyCommand() *cli.Command {
 		Setup: func(f *flag.FlagSet) cli.Action {
 			keys := declareSnapshotKeys(f)
 			selection := declareSelection(f)
-			useFormat := declareLocalFormat(f)
-
-			return func(ctx context.Context, c *cli.Call) error {
-				if err := useFormat(c); err != nil {
-					return err
-				}
+			return withLocalFormat(f, func(ctx context.Context, c *cli.Call) error {
 				if err := keys.readFile(c); err != nil {
 					return err
 				}
@@ -80,7 +75,7 @@ func snapshotVerifyCommand() *cli.Command {
 				}
 				defer source.Close()
 				return verifySnapshot(ctx, c, source, keys)
-			}
+			})
 		},
 	}
 }
@@ -418,14 +413,14 @@ func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
 	return rows
 }
 
-// declareLocalFormat declares -format for a command that needs no server. The returned function applies the flag.
-func declareLocalFormat(f *flag.FlagSet) func(*cli.Call) error {
+// withLocalFormat declares -format for a command that needs no server, and applies it before the action runs.
+func withLocalFormat(f *flag.FlagSet, action cli.Action) cli.Action {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
-	return func(c *cli.Call) error {
+	return func(ctx context.Context, c *cli.Call) error {
 		c.Options.Format = cmp.Or(*format, c.Env("VAULT_FORMAT"), "table")
 		if !slices.Contains([]string{"table", "json", "yaml"}, c.Options.Format) {
 			return cli.Usagef("Invalid output format: %s (valid: table, json, yaml)", c.Options.Format)
 		}
-		return nil
+		return action(ctx, c)
 	}
 }

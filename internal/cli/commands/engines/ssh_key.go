@@ -78,9 +78,7 @@ func (s *sshLogin) findKeys() error {
 		}
 	}
 
-	if s.publicKeyPath == "" {
-		s.publicKeyPath = s.privateKeyPath + ".pub"
-	}
+	s.publicKeyPath = cmp.Or(s.publicKeyPath, s.privateKeyPath+".pub")
 	return nil
 }
 

@@ -3,6 +3,7 @@ package kv
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
@@ -58,12 +59,10 @@ func printEnv(c *cli.Call, data map[string]any, path string) error {
 }
 
 func warnOfNonStrings(c *cli.Call, data map[string]any) {
-	var keys []string
-	for _, key := range cli.SortedKeys(data) {
-		if _, isString := data[key].(string); !isString {
-			keys = append(keys, key)
-		}
-	}
+	keys := slices.DeleteFunc(cli.SortedKeys(data), func(key string) bool {
+		_, isString := data[key].(string)
+		return isString
+	})
 
 	if len(keys) > 0 {
 		c.Warn("WARNING! A .env file holds only strings, so these values are printed as JSON: " + strings.Join(keys, ", "))

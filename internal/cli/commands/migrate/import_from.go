@@ -131,10 +131,7 @@ func copyFrom(ctx context.Context, c *cli.Call, to *api.Client, o *oldServer) (*
 
 	warnOfSeparateVariables(c, o)
 
-	interval := o.interval.Duration
-	if interval == 0 {
-		interval = time.Minute
-	}
+	interval := cmp.Or(o.interval.Duration, time.Minute)
 	if o.once {
 		interval = 0
 	} else {

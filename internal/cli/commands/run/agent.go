@@ -113,10 +113,7 @@ func (g *generator) add(ctx context.Context, path string) error {
 	return nil
 }
 
-var (
-	invalidEnvChar = regexp.MustCompile(`[^A-Z0-9_]`)
-	plainKey       = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-)
+var invalidEnvChar = regexp.MustCompile(`[^A-Z0-9_]`)
 
 func (g *generator) addSecret(ctx context.Context, target cli.KVPath) error {
 	path := target.APIPath("data")
@@ -143,7 +140,7 @@ func (g *generator) addSecret(ctx context.Context, target cli.KVPath) error {
 		g.pathByVariable[name] = path
 
 		value := dataExpr + "." + key
-		if !plainKey.MatchString(key) {
+		if !variableName.MatchString(key) {
 			value = "index " + dataExpr + " " + strconv.Quote(key)
 		}
 		fmt.Fprintf(&g.blocks, "\nenv_template %q {\n  contents             = %q\n  error_on_missing_key = true\n}\n",

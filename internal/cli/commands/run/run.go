@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -269,13 +270,13 @@ func (r *runner) run(ctx context.Context) error {
 	return &cli.Error{Code: exitCannotRun, Err: fmt.Errorf("the command %s cannot be run: %w", program, err)}
 }
 
-func (r *runner) hasLeases() bool {
-	for _, secret := range r.secrets {
-		if secret.LeaseID != "" {
-			return true
-		}
-	}
-	return false
+func (r *runner) hasLeases() bool { return len(r.leased()) > 0 }
+
+// leased returns the secrets that have a lease, by path.
+func (r *runner) leased() map[string]*api.Secret {
+	leased := maps.Clone(r.secrets)
+	maps.DeleteFunc(leased, func(_ string, secret *api.Secret) bool { return secret.LeaseID == "" })
+	return leased
 }
 
 // supervise runs the program as a child process, and revokes the leases when it exits.
@@ -331,11 +332,7 @@ func (r *runner) startRenewals(ctx context.Context) (stop func()) {
 			watched = append(watched, auth)
 		}
 	}
-	for _, secret := range r.secrets {
-		if secret.LeaseID != "" {
-			watched = append(watched, secret)
-		}
-	}
+	watched = slices.AppendSeq(watched, maps.Values(r.leased()))
 
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // the program may outlive a signal
 	var running sync.WaitGroup
@@ -391,10 +388,7 @@ func (r *runner) revokeLeases() {
 
 	var requests sync.WaitGroup
 	var printing sync.Mutex
-	for path, secret := range r.secrets {
-		if secret.LeaseID == "" {
-			continue
-		}
+	for path, secret := range r.leased() {
 		requests.Go(func() {
 			if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
 				printing.Lock()

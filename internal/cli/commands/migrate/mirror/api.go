@@ -27,8 +27,8 @@ func read(ctx context.Context, client *api.Client, apiPath string) (map[string]a
 
 // summarizeError describes a failed request in one line.
 func summarizeError(err error) string {
-	var respErr *api.ResponseError
-	if !errors.As(err, &respErr) {
+	respErr, ok := errors.AsType[*api.ResponseError](err)
+	if !ok {
 		return strings.Join(strings.Fields(err.Error()), " ")
 	}
 	if respErr.StatusCode == http.StatusForbidden {
@@ -66,6 +66,15 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 	return found, err == nil, nil
 }
 
+// write writes data to a path on the new server, and counts the write.
+func (r *namespaceCopy) write(ctx context.Context, apiPath string, data map[string]any) error {
+	_, err := r.to.Logical().WriteWithContext(ctx, apiPath, data)
+	if err == nil {
+		r.countWrite()
+	}
+	return err
+}
+
 // writeOrReport writes data to a path on the new server, and adds any failure to the report. It returns whether the write succeeded.
 func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
 	err := r.writeIfChanged(ctx, apiPath, data)
@@ -85,10 +94,9 @@ func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data
 	existing, err := read(ctx, r.to, apiPath)
 	upToDate := err == nil && existing != nil && containsFields(existing, data)
 	if !upToDate {
-		if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, data); err != nil {
+		if err := r.write(ctx, apiPath, data); err != nil {
 			return err
 		}
-		r.countWrite()
 	}
 
 	r.saveState(apiPath, current)
@@ -104,17 +112,11 @@ func containsFields(existing, want map[string]any) bool {
 	}
 
 	for name, value := range want {
-		if got, ok := existing[name]; !ok || !equalJSON(got, value) {
+		if got, ok := existing[name]; !ok || !cli.SameJSON(got, value) {
 			return false
 		}
 	}
 	return true
-}
-
-func equalJSON(a, b any) bool {
-	encodedA, err1 := json.Marshal(a)
-	encodedB, err2 := json.Marshal(b)
-	return err1 == nil && err2 == nil && string(encodedA) == string(encodedB)
 }
 
 func withoutNils(data map[string]any) map[string]any {
@@ -135,10 +137,7 @@ func asString(v any) string {
 
 // asInt returns 0 if v is not an integer.
 func asInt(v any) int64 {
-	typed, ok := v.(json.Number)
-	if !ok {
-		return 0
-	}
+	typed, _ := v.(json.Number)
 	n, err := typed.Int64()
 	if err != nil {
 		return 0

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"math/big"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // copyCRL copies a CRL of a cert auth method. It returns true only if the copy revokes the same certificates as the original.
@@ -24,12 +26,11 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	if isFatal(err) {
 		return false, err
 	}
-	if dstData == nil || !equalJSON(dstData["serials"], serials) {
+	if dstData == nil || !cli.SameJSON(dstData["serials"], serials) {
 		if err := m.writeCRL(ctx, apiPath, serials); err != nil {
 			m.alert(apiPath, "not copied: "+summarizeError(err))
 			return false, nil
 		}
-		m.countWrite()
 	}
 	m.saveState(apiPath, stateOf(serials))
 
@@ -48,8 +49,7 @@ func (m *mount) writeCRL(ctx context.Context, apiPath string, serials map[string
 		return err
 	}
 
-	_, err = m.to.Logical().WriteWithContext(ctx, apiPath, map[string]any{"crl": crl})
-	return err
+	return m.write(ctx, apiPath, map[string]any{"crl": crl})
 }
 
 // buildCRL returns a PEM CRL with these decimal serial numbers. The CRL must be rebuilt because the old server stores only the

@@ -189,10 +189,9 @@ func (r *namespaceCopy) writeIdentity(ctx context.Context, kind, name string, wa
 	existing, err := r.lookupIdentity(ctx, kind, name)
 	upToDate := err == nil && containsFields(existing, want)
 	if !upToDate {
-		if _, err := r.to.Logical().WriteWithContext(ctx, "identity/"+kind, want); err != nil {
+		if err := r.write(ctx, "identity/"+kind, want); err != nil {
 			return err
 		}
-		r.countWrite()
 	}
 
 	r.saveState(apiPath, current)
@@ -237,11 +236,10 @@ func (r *namespaceCopy) copyAlias(ctx context.Context, apiPath string, owner, ex
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}
 
-	if _, err := r.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(want)); err != nil {
+	if err := r.write(ctx, apiPath, withoutNils(want)); err != nil {
 		r.reportLoss(apiPath+"/"+asString(srcAlias["name"]), "the new server rejected it: "+summarizeError(err))
 		return false
 	}
-	r.countWrite()
 	return true
 }
 
@@ -289,10 +287,9 @@ func (r *namespaceCopy) copyGroup(ctx context.Context, groups map[string]map[str
 
 // translateIDs maps old entity or group IDs to new ones, and skips those that were not copied.
 func (r *namespaceCopy) translateIDs(ids any) []string {
-	all, _ := ids.([]any)
 	found := []string{}
-	for _, id := range all {
-		if newID := r.identityIDs[asString(id)]; newID != "" {
+	for _, id := range asStrings(ids) {
+		if newID := r.identityIDs[id]; newID != "" {
 			found = append(found, newID)
 		}
 	}

@@ -125,8 +125,7 @@ func (m *mount) raiseMaxVersions(ctx context.Context, apiPath string, metadata m
 	config, err := read(ctx, m.from, m.path+"config")
 	kept := config["max_versions"]
 	if err != nil { // keep at least the versions that exist, which a later copy could not add
-		versions, _ := metadata["versions"].(map[string]any)
-		kept = json.Number(strconv.Itoa(len(versions)))
+		kept = json.Number(strconv.Itoa(len(asMap(metadata["versions"]))))
 	}
 
 	if asInt(kept) > limit {
@@ -173,7 +172,7 @@ func (s *versionedSecret) isEarlierCopy(ctx context.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		return equalJSON(src, dst), nil
+		return cli.SameJSON(src, dst), nil
 	}
 	return true, nil
 }
@@ -244,10 +243,9 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 	}
 
 	if s.dstData == nil || !containsFields(s.dstData, want) {
-		if _, err := s.to.Logical().WriteWithContext(ctx, s.path+"metadata/"+s.name, want); err != nil {
+		if err := s.write(ctx, s.path+"metadata/"+s.name, want); err != nil {
 			return err
 		}
-		s.countWrite()
 	}
 
 	for n := s.dstVersion + 1; n <= asInt(s.srcData["current_version"]); n++ {
@@ -268,11 +266,7 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	}
 
 	body := map[string]any{"data": data, "options": map[string]any{"cas": n - 1}}
-	if _, err := s.to.Logical().WriteWithContext(ctx, s.path+"data/"+s.name, body); err != nil {
-		return err
-	}
-	s.countWrite()
-	return nil
+	return s.write(ctx, s.path+"data/"+s.name, body)
 }
 
 // copyDeletions deletes or destroys versions on the new server, to match the old server.
@@ -300,10 +294,9 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	for action, numbers := range map[string][]string{"delete": deleted, "destroy": destroyed} {
 		slices.Sort(numbers)
 		for batch := range slices.Chunk(numbers, batchSize) {
-			if _, err := s.to.Logical().WriteWithContext(ctx, s.path+action+"/"+s.name, map[string]any{"versions": batch}); err != nil {
+			if err := s.write(ctx, s.path+action+"/"+s.name, map[string]any{"versions": batch}); err != nil {
 				return err
 			}
-			s.countWrite()
 		}
 	}
 	return nil

@@ -287,9 +287,7 @@ func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 
 // clearState deletes the saved state of a path, so that the next sync copies the path again.
 func (r *namespaceCopy) clearState(apiPath string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.states, r.path+apiPath)
+	r.saveState(apiPath, syncState{})
 }
 
 // slashNames matches the path prefixes of pruned objects whose names may contain a slash.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 type mount struct {
@@ -85,7 +87,7 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 	}
 	want := map[string]any{}
 	for _, name := range settings {
-		if value := asMap(entry["config"])[name]; !isZero(value) && !equalJSON(value, asMap(existing["config"])[name]) {
+		if value := asMap(entry["config"])[name]; !isZero(value) && !cli.SameJSON(value, asMap(existing["config"])[name]) {
 			want[name] = value
 		}
 	}
@@ -123,11 +125,10 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 			"external_entropy_access": entry["external_entropy_access"],
 			"config":                  config,
 		}
-		if _, err := m.to.Logical().WriteWithContext(ctx, apiPath, withoutNils(body)); err != nil {
+		if err := m.write(ctx, apiPath, withoutNils(body)); err != nil {
 			m.reportLoss(m.path, "cannot enable the mount on the new server: "+summarizeError(err))
 			return false
 		}
-		m.countWrite()
 	}
 
 	config["description"] = entry["description"]

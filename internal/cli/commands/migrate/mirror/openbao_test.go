@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // copyOf returns a copy from a server that responds to every read with data, to a server that accepts every write.
@@ -62,7 +63,7 @@ func TestOpenBaoRestrictions(t *testing.T) {
 
 func TestPolicyOptionsAreCopied(t *testing.T) {
 	allowed := map[string]any{"policy": "#", policyOptions[0]: true}
-	if body := policyBody("#", map[string]any{policyOptions[0]: true, policyOptions[1]: false}); !equalJSON(body, allowed) {
+	if body := policyBody("#", map[string]any{policyOptions[0]: true, policyOptions[1]: false}); !cli.SameJSON(body, allowed) {
 		t.Errorf("the request is %v", body)
 	}
 	if containsFields(allowed, policyBody("#", nil)) {

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/ryanuber/go-glob"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // restrictions records access controls, such as policies, that could not be copied. The objects that they apply to are withheld, that is,
@@ -258,7 +260,7 @@ func sharedFieldsEqual(srcData, dstData map[string]any) bool {
 			continue
 		}
 		bothUnset := isZero(got) && isZero(value)
-		if !bothUnset && !equalJSON(got, value) {
+		if !bothUnset && !cli.SameJSON(got, value) {
 			return false
 		}
 	}

@@ -91,7 +91,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	if err != nil && copied.isSet() {
 		return m.reportFailedComparison(m.path+name, err)
 	}
-	if equalJSON(dstData, data) {
+	if cli.SameJSON(dstData, data) {
 		m.saveState(m.path+name, stateOf(data))
 		return nil
 	}
@@ -108,11 +108,10 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	}
 
 	// writeOrReport would skip a change that only removes keys.
-	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+name, data); err != nil {
+	if err := m.write(ctx, m.path+name, data); err != nil {
 		m.reportLoss(m.path+name, "the new server rejected it: "+summarizeError(err))
 		return nil
 	}
-	m.countWrite()
 	m.saveState(m.path+name, stateOf(data))
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cli"
 )
 
 // readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, readSource
@@ -217,7 +219,7 @@ func (r *namespaceCopy) copyAuditSettings(ctx context.Context) error {
 
 	existing, _ := read(ctx, r.to, apiPath) // ignore the error: if access is denied, the writes below fail too and report it
 	for name, settings := range asMap(config["headers"]) {
-		if !equalJSON(settings, asMap(existing["headers"])[name]) {
+		if !cli.SameJSON(settings, asMap(existing["headers"])[name]) {
 			r.writeOrReport(ctx, apiPath+"/"+name, asMap(settings))
 		}
 	}

@@ -92,10 +92,9 @@ func (m *mount) restoreTransitKey(ctx context.Context, apiPath string, data, dst
 	}
 
 	body := map[string]any{"backup": backup["backup"], "force": dstData != nil}
-	if _, err := m.to.Logical().WriteWithContext(ctx, m.path+"restore/"+name, body); err != nil {
+	if err := m.write(ctx, m.path+"restore/"+name, body); err != nil {
 		return false, err
 	}
-	m.countWrite()
 	return true, nil
 }
 
