@@ -54,7 +54,10 @@ func session(t *testing.T, config *Config) (ask func(op engine.Operation, path, 
 	if _, err := store.Initialize(secret.NewKey()); err != nil {
 		t.Fatal(err)
 	}
-	root, err := active.Initialize(t.Context(), store, "")
+	if err := active.WriteInitialState(t.Context(), store); err != nil {
+		t.Fatal(err)
+	}
+	root, err := active.IssueRoot(t.Context(), store, "")
 	if err != nil {
 		t.Fatal(err)
 	}

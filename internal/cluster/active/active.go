@@ -37,7 +37,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
 type Config struct {
@@ -187,14 +186,6 @@ func (s *Session) Close() {
 	s.done.Wait()
 	s.mounts.Close()
 	s.loaded.Close()
-}
-
-// Initialize calls WriteInitialState and returns the initial root token. If raw is not empty, it is used as the token.
-func Initialize(ctx context.Context, store storage.Store, raw string) (secret.Bytes, error) {
-	if err := WriteInitialState(ctx, store); err != nil {
-		return nil, err
-	}
-	return IssueRoot(ctx, store, raw)
 }
 
 // WriteInitialState writes the initial mounts, token store and policies to an empty, unsealed store.

@@ -41,12 +41,6 @@ const rootPrefix = "ns/root/policy/"
 // Initialize gives namespace ns its default policy.
 func Initialize(tx *storage.Tx, ns string) { tx.Put(prefixOf(ns)+"default", []byte(policy.Default)) }
 
-// For returns the ACL of a caller with the named policies and no entity; unknown
-// names grant nothing.
-func (s *Store) For(ctx context.Context, tx *storage.Tx, names []string) (*policy.ACL, error) {
-	return s.compile(ctx, tx, names, nil)
-}
-
 // Effective returns the ACL of a token with the named policies and that entity
 // ("" for none), and the entity as it is now: to the token's policies come those
 // of the entity and of its groups. identity.ErrGone and identity.ErrDisabled

@@ -2,11 +2,15 @@ package raftstore
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 )
 
@@ -70,3 +74,17 @@ func LastFailure(log raftfix.Log) *LogFailure { return log.(*retryLog).LastFailu
 
 // PurgeLog makes every follower that lags need a snapshot.
 func PurgeLog(s *Store) error { return s.limit.purge() }
+
+// Snapshot makes the state durable and truncates the log behind it.
+func (s *Store) Snapshot(ctx context.Context) error {
+	if s.closing.Load() {
+		return storage.ErrClosed
+	}
+	if err := s.await(ctx, func() error { return s.raft.Snapshot().Error() }); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return fmt.Errorf("raftstore: snapshot: %w", err)
+	}
+	return nil
+}
+
+// HasState reports whether this node is or was in a cluster.
+func (s *Store) HasState() bool { return len(s.members()) > 0 }

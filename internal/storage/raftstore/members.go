@@ -37,9 +37,6 @@ func (s *Store) Bootstrap(addr string) error {
 	return nil
 }
 
-// HasState reports whether this node is or was in a cluster.
-func (s *Store) HasState() bool { return len(s.members()) > 0 }
-
 // AddVoter adds a voter, or changes a member's address. It returns storage.ErrNotLeader on a follower.
 func (s *Store) AddVoter(ctx context.Context, id, addr string) error {
 	return s.changeMembership(ctx, "add "+id, func(timeout time.Duration) raft.Future {

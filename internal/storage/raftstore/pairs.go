@@ -9,7 +9,7 @@ import (
 	"io"
 )
 
-// ReadPairs is like CheckStream, but also passes each value, which is valid only during the call.
+// ReadPairs is like ScanStream, but pair must not be nil.
 func ReadPairs(r io.Reader, pair func(key string, value []byte) error) error {
 	p := newParser(func(key, stored []byte) error { return pair(string(key), stored[versionSize:]) })
 	if _, err := io.Copy(p, r); err != nil {

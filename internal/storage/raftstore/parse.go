@@ -30,18 +30,10 @@ const (
 // errStream: a state stream is torn or altered.
 var errStream = errors.New("raftstore: damaged state stream")
 
-// CheckStream reads a state stream (of Backup) to its end and calls visit, in
-// ascending order, with every key and the bytes of its value. A stream that is
-// torn, altered or something else is an error, and what was visited before it
-// counts for nothing. visit may be nil; its error ends the reading.
-func CheckStream(r io.Reader, visit func(key string, size int) error) error {
-	if visit == nil {
-		return ScanStream(r, nil)
-	}
-	return ScanStream(r, func(key string, value []byte) error { return visit(key, len(value)) })
-}
-
-// ScanStream is CheckStream with the stored values. A value is valid only during the call.
+// ScanStream reads a state stream (of Backup) to its end and calls visit, in
+// ascending order, with every key and its value, which is valid only during the call.
+// A stream that is torn, altered or something else is an error, and what was visited
+// before it counts for nothing. visit may be nil; its error ends the reading.
 func ScanStream(r io.Reader, visit func(key string, value []byte) error) error {
 	return ScanEntries(r, func(key string, entry storage.Entry) error {
 		if visit == nil {

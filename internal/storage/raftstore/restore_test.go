@@ -42,7 +42,7 @@ func backup(t testing.TB, s *Store) []byte {
 	if err != nil || int64(len(all)) != b.Size {
 		t.Fatalf("%d bytes, announced %d: %v", len(all), b.Size, err)
 	}
-	if err := CheckStream(bytes.NewReader(all), nil); err != nil {
+	if err := ScanStream(bytes.NewReader(all), nil); err != nil {
 		t.Fatal(err)
 	}
 	return all

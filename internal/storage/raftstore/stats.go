@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -100,17 +99,6 @@ func (s *Store) Failed() <-chan struct{} { return s.fsm.failed }
 
 // Err is why Failed is closed, or nil.
 func (s *Store) Err() error { return s.fsm.err() }
-
-// Snapshot makes the state durable and truncates the log behind it.
-func (s *Store) Snapshot(ctx context.Context) error {
-	if s.closing.Load() {
-		return storage.ErrClosed
-	}
-	if err := s.await(ctx, func() error { return s.raft.Snapshot().Error() }); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return fmt.Errorf("raftstore: snapshot: %w", err)
-	}
-	return nil
-}
 
 // Flush makes the state durable, so that a restart has less to replay.
 func (s *Store) Flush() error {

@@ -160,7 +160,6 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 		if err := json.Unmarshal(content, &meta); err != nil || meta.Version != 1 {
 			return damagedSnapshot("meta.json has an unsupported format")
 		}
-		s.Taken = h.ModTime
 		s.Members = meta.Configuration.Servers
 	case "SHA256SUMS":
 		for line := range strings.Lines(string(content)) {

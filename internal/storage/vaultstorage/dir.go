@@ -217,19 +217,3 @@ func (d *Dir) loadInfo() error {
 	}
 	return nil
 }
-
-// OpenDir copies the records of a data directory into an unnamed file in tempDir, as Open does with a snapshot.
-func OpenDir(dir, tempDir string) (*Snapshot, error) {
-	d, err := ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer d.Close()
-
-	stream, err := d.Stream()
-	if err != nil {
-		return nil, err
-	}
-	defer stream.Close()
-	return Open(stream, tempDir)
-}

@@ -57,7 +57,7 @@ func recordedDir(t testing.TB, name string) string {
 
 func openDir(t testing.TB, dir string) *Snapshot {
 	t.Helper()
-	s, err := OpenDir(dir, t.TempDir())
+	s, err := snapshotOfDir(dir, t.TempDir())
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -233,7 +233,7 @@ func TestUnreadableDirectories(t *testing.T) {
 	} {
 		dir := recordedDir(t, c.data)
 		check(t, c.damage(dir))
-		if _, err := OpenDir(dir, t.TempDir()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), c.want) || Detect(dir) == "" {
+		if _, err := snapshotOfDir(dir, t.TempDir()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), c.want) || Detect(dir) == "" {
 			t.Errorf("want %q: %v", c.want, err)
 		}
 	}
@@ -285,4 +285,20 @@ func TestArchivesStayInTheirTemporaryDirectory(t *testing.T) {
 	if !IsDirArchive(bytes.NewReader(whole)) || IsDirArchive(bytes.NewReader(fileBytes(t, "testdata/transit.snap"))) || IsDirArchive(strings.NewReader("{}")) {
 		t.Error("IsPacked confuses an archive with a snapshot or an export")
 	}
+}
+
+// snapshotOfDir copies the records of a data directory into an unnamed file in tempDir, as Open does with a snapshot.
+func snapshotOfDir(dir, tempDir string) (*Snapshot, error) {
+	d, err := ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer d.Close()
+
+	stream, err := d.Stream()
+	if err != nil {
+		return nil, err
+	}
+	defer stream.Close()
+	return Open(stream, tempDir)
 }

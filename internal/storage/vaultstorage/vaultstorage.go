@@ -12,7 +12,6 @@ import (
 	"os"
 	"sort"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -47,8 +46,7 @@ func damagedRecord(format string, args ...any) error {
 
 // Snapshot is an open snapshot. It is not safe for concurrent use.
 type Snapshot struct {
-	Taken   time.Time // the modification time of meta.json in the archive; zero if unknown
-	Members []Server  // from meta.json; only ID and Address are set
+	Members []Server // from meta.json; only ID and Address are set
 	recordFile
 	ring      keyring
 	keys      map[uint32]secret.Bytes
@@ -191,8 +189,6 @@ func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Se
 		}
 	}
 }
-
-func (s *Snapshot) MarkAllUnread() { clear(s.readBits) }
 
 func (s *recordFile) isUnread(number int) bool { return s.readBits[number/64]&(1<<(number%64)) == 0 }
 

@@ -59,7 +59,10 @@ func StartOn(t testing.TB, store storage.Store) *Server {
 	if _, err := b.Initialize(secret.NewKey()); err != nil {
 		t.Fatal(err)
 	}
-	root, err := active.Initialize(t.Context(), b, "")
+	if err := active.WriteInitialState(t.Context(), b); err != nil {
+		t.Fatal(err)
+	}
+	root, err := active.IssueRoot(t.Context(), b, "")
 	if err != nil {
 		t.Fatal(err)
 	}
