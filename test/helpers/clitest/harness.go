@@ -35,6 +35,9 @@ type FakeServer struct {
 	URL       string
 	Responses map[string]Response // "PUT secret/data/app"; a query is part of the key only if a key has one
 
+	// MaxRequests, if set, turns a command's endless loop into a failed test.
+	MaxRequests int
+
 	mu   sync.Mutex
 	Seen []seenRequest
 }
@@ -72,7 +75,15 @@ func (f *FakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	f.mu.Lock()
 	f.Seen = append(f.Seen, seenRequest{full, strings.TrimSpace(string(body)), r.Header})
+	count := len(f.Seen)
 	f.mu.Unlock()
+
+	if f.MaxRequests > 0 && count > f.MaxRequests {
+		f.T.Errorf("request %d, %s, exceeds the limit", count, full)
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+
 	got, found := f.Responses[full]
 	if !found {
 		got, found = f.Responses[line]
@@ -237,4 +248,9 @@ func ClientOf(t *testing.T, responses map[string]string) *api.Client {
 		t.Fatal(err)
 	}
 	return client
+}
+
+// UnaddressableNames are entries of a listing that a URL would turn into the folder itself, or into another one.
+func UnaddressableNames() []string {
+	return []string{"../", "./", "/", "..", ".", "", "../other", "a/../../"}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -92,6 +93,26 @@ func TestRecoverOfAFolderAdvisesRecursive(t *testing.T) {
 	for path, want := range map[string]bool{"kv/team": true, "kv/team/": true, "kv/unlisted": true, "kv/typo": false} {
 		if got := term.Run("recover", "-snapshot-id=x", path); strings.Contains(got.Stderr, "add -recursive") != want {
 			t.Errorf("%s: %+v", path, got)
+		}
+	}
+}
+
+func TestRecoverOfAFolderStaysInsideIt(t *testing.T) {
+	const listing = "GET kv/team?list=true&read_snapshot_id=x"
+	const probe = "GET sys/internal/ui/mounts?read_snapshot_id=x"
+	for _, name := range clitest.UnaddressableNames() {
+		server := clitest.Serve(t, map[string]clitest.Response{
+			probe:   {Status: 400, Body: `{"errors":["no snapshots here"]}`},
+			listing: clitest.OK(`{"data":{"keys":["a","` + name + `"]}}`),
+		})
+		server.MaxRequests = 20
+
+		got := clitest.NewTerminal(t, server).Run("recover", "-snapshot-id=x", "-recursive", "kv/team")
+		if got.Code != cli.ExitAPI || !strings.Contains(got.Stderr, "cannot use kv/team") {
+			t.Errorf("%q is not reported: %+v", name, got)
+		}
+		if sent := server.Lines(); !slices.Equal(sent, []string{probe, listing}) {
+			t.Errorf("%q led to the requests %q", name, sent)
 		}
 	}
 }

@@ -1,9 +1,10 @@
-package run
+package run_test
 
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/testenv"
+	"github.com/strongroom/strongroom/internal/cli/commands"
+	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
-func TestMain(m *testing.M) { testenv.Main(m) }
+func TestMain(m *testing.M) { clitest.Main(m, commands.Table) }

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
 // startKV starts a fake server with one mount, kv/. It stores each write, unless the path is denied.
@@ -117,6 +121,38 @@ func TestExtraKeysAreKeptAndReportedAfterRestart(t *testing.T) {
 		}
 		if got, err := read(t.Context(), to, "kv/a"); err != nil || got["added"] != "1" {
 			t.Errorf("kv/a is %v: %v", got, err)
+		}
+	}
+}
+
+func TestCopyOfSecretsStaysInsideTheMount(t *testing.T) {
+	for _, name := range clitest.UnaddressableNames() {
+		old := clitest.Serve(t, map[string]clitest.Response{
+			"GET kv?list=true": clitest.OK(`{"data":{"keys":["a","` + name + `"]}}`),
+			"GET kv/a":         clitest.OK(`{"data":{"key":"value"}}`),
+		})
+		old.MaxRequests = 20
+		from, err := api.NewClient(&api.Config{Address: old.URL})
+		if err != nil {
+			t.Fatal(err)
+		}
+		to := startKV(t, "kv", "1", "")
+		m := New(Config{From: from, To: to})
+		m.report, m.reported = takeover.NewReport(false), map[string]bool{}
+
+		kv := &mount{namespaceCopy: &namespaceCopy{Mirror: m, from: from, to: to}, path: "kv/"}
+		if err := kv.copySecrets(t.Context()); err != nil {
+			t.Fatalf("%q: %v", name, err)
+		}
+
+		if lost := fmt.Sprint(m.report.Lost); !strings.Contains(lost, "cannot use kv/"+name) {
+			t.Errorf("%q is not reported: %s", name, lost)
+		}
+		if sent := old.Lines(); !slices.Equal(sent, []string{"GET kv?list=true", "GET kv/a"}) {
+			t.Errorf("%q led to the requests %q", name, sent)
+		}
+		if got, err := read(t.Context(), to, "kv/a"); err != nil || got["key"] != "value" {
+			t.Errorf("beside %q, kv/a was copied as %v: %v", name, got, err)
 		}
 	}
 }
