@@ -23,8 +23,6 @@ func Prompt(ctx context.Context, c *cli.Call, label string, threshold int) ([]st
 	return keys, nil
 }
 
-func ParsePiped(text string) ([]string, error) { return Parse(text, "on stdin") }
-
 // Parse extracts unseal keys from text. The text has one key per line, or is a recovery kit, or the output of
 // "operator init" or "operator rekey" in any format. Error messages use location to say where the text came from.
 // Recovery keys are accepted too, because a migration away from an auto seal turns them into unseal keys.

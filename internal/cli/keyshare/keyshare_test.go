@@ -11,12 +11,12 @@ import (
 
 func TestPipedKeyFormats(t *testing.T) {
 	for _, text := range []string{"a\nb\n", `{"unseal_keys_b64":["a","b"],"recovery_keys_b64":["c"]}`, `{"unseal_keys_b64":[],"recovery_keys_b64":["a","b"]}`, `{"keys_base64":["a","b"]}`} {
-		if got, err := ParsePiped(text); err != nil || strings.Join(got, ",") != "a,b" {
+		if got, err := Parse(text, "on stdin"); err != nil || strings.Join(got, ",") != "a,b" {
 			t.Errorf("%s gives %s, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{`{"unseal_keys_b64":["a","b"],}`, "// keys\n{}", `{"root_token":"a"}`} {
-		if _, err := ParsePiped(text); err == nil || !strings.Contains(err.Error(), "JSON on stdin") {
+		if _, err := Parse(text, "on stdin"); err == nil || !strings.Contains(err.Error(), "JSON on stdin") {
 			t.Errorf("%s gives %v", text, err)
 		}
 	}
@@ -33,7 +33,7 @@ func TestKeysAsPeopleSaveThem(t *testing.T) {
 		"%s,%s",
 		"WARNING! Trying https://127.0.0.1:8200.\n{\"unseal_keys_b64\":[\"%s\",\"%s\"]}",
 	} {
-		if got, err := ParsePiped(fmt.Sprintf(format, a, b)); err != nil || !slices.Equal(got, []string{a, b}) {
+		if got, err := Parse(fmt.Sprintf(format, a, b), "on stdin"); err != nil || !slices.Equal(got, []string{a, b}) {
 			t.Errorf("%q gives %q, %v", format, got, err)
 		}
 	}

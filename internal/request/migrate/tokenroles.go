@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"strings"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -13,42 +12,31 @@ import (
 )
 
 func (r *importRun) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
-	for key, err := range r.snapshot.ListKeys(prefix) {
-		if err != nil {
-			return err
-		}
-		value, err := r.snapshot.Get(key)
-		if err != nil {
-			return err
-		}
-		old, err := takeover.Parse(key, value)
+	return r.eachRecord(prefix, func(name string, value []byte) error {
+		old, err := takeover.Parse(prefix+name, value)
 		if err != nil {
 			return err
 		}
 
-		name := strings.TrimPrefix(key, prefix)
 		apiPath := ns.path + "auth/token/roles/" + name
 		auth.ImportToken(old.Drop("name"), "period", "period", "explicit_max_ttl", "explicit_max_ttl", "bound_cidrs", "bound_cidrs")
 		fields := param.Fields[token.Role]()
 		body, unknown := old.RequestBody(fields)
 		if len(unknown) > 0 {
 			r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
-			continue
+			return nil
 		}
 
 		role, err := decodeTokenRole(fields, body)
 		if err != nil {
 			r.report.AddLoss(apiPath, "not imported: "+err.Error())
-			continue
+			return nil
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"
 
 		r.report.Counts["token roles"]++
-		if err := w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) }); err != nil {
-			return err
-		}
-	}
-	return nil
+		return w.runInBatch(ctx, func(tx *storage.Tx) error { return ns.tokens.PutRole(tx, name, role) })
+	})
 }
 
 func decodeTokenRole(fields []engine.Field, body []byte) (*token.Role, error) {

@@ -204,7 +204,7 @@ func unsealWithShares(ctx context.Context, c *cli.Call, snap *verify.Snapshot, k
 			return nil, cli.Usagef("No keys on stdin. The snapshot needs %s. "+
 				"Pipe the keys in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
-		shares, err = keyshare.ParsePiped(text)
+		shares, err = keyshare.Parse(text, "on stdin")
 		if err != nil {
 			return nil, err
 		}

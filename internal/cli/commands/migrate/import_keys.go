@@ -71,7 +71,7 @@ func readOldShares(ctx context.Context, c *cli.Call, label string, threshold int
 			return nil, cli.Usagef("Cannot read the old cluster's keys from stdin. " +
 				"Pipe them in, one per line, or run the command in a terminal")
 		}
-		return keyshare.ParsePiped(text)
+		return keyshare.Parse(text, "on stdin")
 	}
 	return keyshare.Prompt(ctx, c, "Old cluster's "+label+" %d of %d", threshold)
 }

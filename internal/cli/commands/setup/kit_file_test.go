@@ -42,12 +42,12 @@ func TestKitAsKeyFile(t *testing.T) {
 		"on one line":     releasedKit("# Key shares: " + a + ", " + b),
 		"pasted":          bare + "# Unseal Key 1: " + a + "\nUnseal Key 2: " + b,
 	} {
-		if got, err := keyshare.ParsePiped(text); err != nil || !slices.Equal(got, []string{a, b}) {
+		if got, err := keyshare.Parse(text, "on stdin"); err != nil || !slices.Equal(got, []string{a, b}) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
 
-	if _, err := keyshare.ParsePiped(bare); err == nil || !strings.Contains(err.Error(), "no key shares") {
+	if _, err := keyshare.Parse(bare, "on stdin"); err == nil || !strings.Contains(err.Error(), "no key shares") {
 		t.Errorf("a kit without shares: %v", err)
 	}
 }

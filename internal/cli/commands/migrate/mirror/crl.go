@@ -15,12 +15,7 @@ import (
 
 // copyCRL copies a CRL of a cert auth method. It returns true only if the copy revokes the same certificates as the original.
 // It returns false if the old server fetches the CRL from a URL.
-func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
-
+func (m *mount) copyCRL(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	serials := asMap(data["serials"])
 	dstData, err := read(ctx, m.to, apiPath)
 	if isFatal(err) {

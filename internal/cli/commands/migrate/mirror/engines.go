@@ -215,7 +215,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 
 	var failed atomic.Bool
 	err = forEachParallel(ctx, names, func(ctx context.Context, n string) error {
-		copied, err := m.copier(name)(ctx, m.path+name+n)
+		copied, err := m.copyObject(ctx, name, m.path+name+n)
 		if copied {
 			m.records.Add(1)
 		} else {
@@ -234,31 +234,28 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 	return listedAll && !failed.Load(), nil
 }
 
-// copier returns the copy function for the objects in a folder, such as "role/".
-func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (bool, error) {
-	switch m.mountType + " " + list {
-	case "approle role/":
-		return m.copyAppRole
-	case "userpass users/":
-		return m.copyUser
-	case "github map/teams/", "github map/users/":
-		return m.copyGitHubMapping
-	case "cert crls/":
-		return m.copyCRL
-	case "database config/":
-		return m.copyConnection
-	case "database roles/":
-		return m.copyDatabaseRole
-	case "transit keys/":
-		return m.copyTransitKey
-	}
-	return m.copyObject
-}
-
-func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
+// copyObject reads and copies one object of a folder, such as "role/".
+func (m *mount) copyObject(ctx context.Context, list, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
+	}
+
+	switch m.mountType + " " + list {
+	case "approle role/":
+		return m.copyAppRole(ctx, apiPath, data)
+	case "userpass users/":
+		return m.copyUser(ctx, apiPath, data)
+	case "github map/teams/", "github map/users/":
+		return m.copyGitHubMapping(ctx, apiPath, data)
+	case "cert crls/":
+		return m.copyCRL(ctx, apiPath, data)
+	case "database config/":
+		return m.copyConnection(ctx, apiPath, data)
+	case "database roles/":
+		return m.copyDatabaseRole(ctx, apiPath, data)
+	case "transit keys/":
+		return m.copyTransitKey(ctx, apiPath, data)
 	}
 	return m.writeOrWithhold(ctx, apiPath, data)
 }
@@ -308,8 +305,8 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 }
 
 // copyAppRole copies a role, including its role ID.
-func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
-	if copied, err := m.copyObject(ctx, apiPath); !copied {
+func (m *mount) copyAppRole(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
+	if copied, err := m.writeOrWithhold(ctx, apiPath, data); !copied {
 		return false, err
 	}
 	if _, err := m.copyFields(ctx, apiPath+"/role-id", "role_id"); err != nil {
@@ -324,12 +321,7 @@ func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
 }
 
 // copyUser copies a user. A new user gets a random password.
-func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
-
+func (m *mount) copyUser(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	if existing, err := read(ctx, m.to, apiPath); err == nil && existing == nil {
 		data["password"] = rand.Text()
 	}
@@ -343,12 +335,7 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 
 // copyGitHubMapping copies the policies of a team or user. Vault stores every field that was written to the mapping, but uses
 // only the field named "value". Vault ignores that field unless it is a string.
-func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
-
+func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	value, _ := data["value"].(string)
 	data = map[string]any{"value": value}
 	for policy := range strings.SplitSeq(value, ",") {
@@ -368,12 +355,7 @@ func fatalOnly(err error) error {
 }
 
 // copyConnection copies a database connection, without its password.
-func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
-
+func (m *mount) copyConnection(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	maps.Copy(data, asMap(data["connection_details"]))
 	data["root_rotation_statements"] = data["root_credentials_rotate_statements"]
 	data["verify_connection"] = false
@@ -392,12 +374,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 }
 
 // copyDatabaseRole copies a role if its connection was copied.
-func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
-
+func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	if connection := m.path + "config/" + asString(data["db_name"]); !m.lastState(connection).isSet() {
 		m.reportLoss(apiPath, "not copied, because the role's database connection is not copied")
 		return false, nil

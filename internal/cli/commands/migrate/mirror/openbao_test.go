@@ -51,7 +51,7 @@ func TestOpenBaoRestrictions(t *testing.T) {
 		case policy:
 			copied, err = r.copyPolicy(t.Context(), c.path)
 		case role:
-			copied, err = m.copyObject(t.Context(), c.path)
+			copied, err = m.copyObject(t.Context(), "", c.path)
 		case secret:
 			err = m.copySecretV2(t.Context(), c.path)
 		}

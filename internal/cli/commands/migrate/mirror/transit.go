@@ -12,11 +12,7 @@ import (
 
 // copyTransitKey copies a key with all its versions and settings. The old server's key must allow backups. An existing key on the
 // new server is replaced only if it is an earlier copy of the same key.
-func (m *mount) copyTransitKey(ctx context.Context, apiPath string) (bool, error) {
-	data, err := m.readSource(ctx, apiPath)
-	if data == nil {
-		return false, err
-	}
+func (m *mount) copyTransitKey(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	delete(data, "backup_info") // ignore this field in comparisons, because every backup changes it
 
 	dstData, dstErr := read(ctx, m.to, apiPath)
