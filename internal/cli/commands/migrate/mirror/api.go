@@ -86,15 +86,21 @@ func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data 
 
 // writeIfChanged writes data to a path on the new server, unless the server already has that data.
 func (r *namespaceCopy) writeIfChanged(ctx context.Context, apiPath string, data map[string]any) error {
+	readCopy := func() (map[string]any, error) { return read(ctx, r.to, apiPath) }
+	return r.updateCopy(apiPath, data, readCopy, func() error { return r.write(ctx, apiPath, data) })
+}
+
+// updateCopy calls write, unless the last sync or load shows that the new server has data.
+func (r *namespaceCopy) updateCopy(apiPath string, data map[string]any, load func() (map[string]any, error), write func() error) error {
 	current := stateOf(data)
 	if r.lastState(apiPath).sum == current.sum {
 		return nil
 	}
 
-	existing, err := read(ctx, r.to, apiPath)
+	existing, err := load()
 	upToDate := err == nil && existing != nil && containsFields(existing, data)
 	if !upToDate {
-		if err := r.write(ctx, apiPath, data); err != nil {
+		if err := write(); err != nil {
 			return err
 		}
 	}

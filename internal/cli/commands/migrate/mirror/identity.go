@@ -181,21 +181,8 @@ func (r *namespaceCopy) putIdentity(ctx context.Context, kind, name, id string, 
 func (r *namespaceCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
 	apiPath := "identity/" + kind + "/name/" + name
 	want["name"] = name
-	current := stateOf(want)
-	if r.lastState(apiPath).sum == current.sum {
-		return nil
-	}
-
-	existing, err := r.lookupIdentity(ctx, kind, name)
-	upToDate := err == nil && containsFields(existing, want)
-	if !upToDate {
-		if err := r.write(ctx, "identity/"+kind, want); err != nil {
-			return err
-		}
-	}
-
-	r.saveState(apiPath, current)
-	return nil
+	lookUp := func() (map[string]any, error) { return r.lookupIdentity(ctx, kind, name) }
+	return r.updateCopy(apiPath, want, lookUp, func() error { return r.write(ctx, "identity/"+kind, want) })
 }
 
 // copyAlias adds an alias to its entity or group. It skips the write if that entity or group already has the alias with the same
