@@ -145,7 +145,7 @@ func camel(pkg, name string) string {
 	if path == "loadedsnapshot/" {
 		path = "loaded/" // generated clients depend on the name LoadedStatus
 	}
-	for _, outer := range []string{"engine/", "openapi/"} {
+	for _, outer := range []string{"engine/", "openapi/", "health/"} {
 		path = strings.TrimPrefix(path, outer)
 	}
 	var out strings.Builder
