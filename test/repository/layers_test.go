@@ -92,7 +92,7 @@ func layering(u unit, layers map[string]float64) []string {
 		other, hasRank := rankOf(layers, dir)
 		switch {
 		case i >= 0 && !within(dir, areas[i].dir):
-			if !slices.ContainsFunc(areas[i].allowed, func(top string) bool { return within(dir, top) }) {
+			if !slices.ContainsFunc(areas[i].allowed, func(top string) bool { return within(dir, top) || top == dir+"/." }) {
 				found = append(found, fmt.Sprintf("%s imports %s: outside %s, it may import only %v", u.dir, dir, areas[i].dir, areas[i].allowed))
 			}
 		case !needsRank:
@@ -229,6 +229,7 @@ func TestLayersCatchesFaults(t *testing.T) {
 		{"operator on itself", "operator/vaultauth", []string{"github.com/strongroom/strongroom/operator/condition", "github.com/strongroom/strongroom/api/v1beta1"}, ""},
 		{"API types on the operator", "api/v1beta1", []string{"github.com/strongroom/strongroom/operator"}, "outside api,"},
 		{"command line on internals", "internal/cli", []string{"github.com/strongroom/strongroom/internal/storage"}, "outside internal/cli,"},
+		{"command line on the heartbeat", "internal/cli", []string{module + "internal/doctor/heartbeat"}, "outside internal/cli,"},
 		{"group on the core", "internal/cli/commands/kv", []string{module + "internal/cli", module + "internal/cli/mfa"}, ""},
 		{"group on a group", "internal/cli/commands/kv", []string{module + "internal/cli/commands/login"}, "never a peer"},
 		{"group on a part of a group", "internal/cli/commands/kv", []string{module + "internal/cli/commands/run/mask"}, "never a peer"},

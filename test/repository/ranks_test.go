@@ -85,26 +85,31 @@ var cliRanks = []rank{
 // An area is a part of the module outside the server.
 type area struct {
 	dir     string
-	allowed []string // the other parts of the module that it may import
+	allowed []string // the other parts of the module that it may import, each with all below it unless it ends in "/."
 }
 
 // areas applies to a package through the first entry that contains it.
 var areas = []area{
 	// Clients know the API, and the formats of what they read or write without a server.
 	{"internal/cli", []string{
-		"internal/base", "usertext", "internal/accessreport", "internal/doctor", "internal/observe/health",
+		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/tempfile", "internal/base/timing",
+		"usertext", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
 		"internal/agent/child", "internal/agent/trust", "operator/eventstream", "operator/throttle",
 		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/backup/offsite",
 		"internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "engine/transit/keywrap", "engine/kv/mergepatch",
 	}},
 	{"internal/agent", []string{
-		"internal/base", "usertext", "settings", "internal/observe/httplog", "internal/observe/metrics",
+		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/systemd", "internal/base/tcpport", "internal/base/timing",
+		"usertext", "settings", "internal/observe/httplog", "internal/observe/metrics",
 		"operator/eventstream", "operator/throttle",
 	}},
 	{"internal/csi", []string{"usertext", "settings", "internal/agent", "internal/kube"}},
-	{"internal/injector", []string{"internal/base", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},
-	{"operator", []string{"internal/base", "usertext", "api", "internal/accessreport"}},
-	{"cmd/strongroom-operator", []string{"internal/base", "operator", "api", "config"}},
+	{"internal/injector", []string{"internal/base/timing", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},
+	{"operator", []string{
+		"internal/base/reconnect", "internal/base/templatelimit", "internal/base/timing",
+		"usertext", "api", "internal/accessreport",
+	}},
+	{"cmd/strongroom-operator", []string{"internal/base/timing", "operator", "api", "config"}},
 	{"api", nil},
 	{"config", nil},
 	{"ui", nil},
