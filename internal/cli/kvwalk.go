@@ -23,6 +23,8 @@ type KVWalker struct {
 	IsUsable func(entry string) bool
 	// Progress, if set, gets the number of secrets found so far.
 	Progress func(found int)
+	// Visit, if set, gets the secrets of each level before the next is listed, also those found before a fatal error.
+	Visit func(names []string) error
 }
 
 // Walk returns the tree below root. Any error of root itself is fatal.
@@ -65,8 +67,15 @@ func (w KVWalker) Walk(root KVPath) (KVTree, error) {
 		subfolders = nil
 
 		isFatal := func(err error) bool { return level[0] == "" || w.IsFatal == nil || w.IsFatal(err) }
-		if err := ForEach(level, list, collect, isFatal); err != nil {
-			return KVTree{}, err
+		known := len(tree.Names)
+		listErr := ForEach(level, list, collect, isFatal)
+		if w.Visit != nil {
+			if err := w.Visit(tree.Names[known:]); err != nil {
+				return KVTree{}, err
+			}
+		}
+		if listErr != nil {
+			return KVTree{}, listErr
 		}
 	}
 	slices.Sort(tree.Names)
@@ -84,19 +93,20 @@ func (w KVWalker) isAddressable(entry string) bool {
 const Workers = 8
 
 // ForEach calls work concurrently, and passes the results to collect, one at a time and in the order of names.
-// After a fatal error, it finishes the calls in flight, and returns that error.
+// After a fatal error, it finishes the calls in flight, and returns the first such error in that order.
 func ForEach[R any](names []string, work func(name string) (R, error), collect func(R, error), isFatal func(error) bool) error {
 	var (
 		mu                 sync.Mutex
 		started, collected int
 		waiting            = map[int]func(){}
-		stopped            error
+		isStopped          bool
+		firstFatal         error
 	)
 	claim := func() (index int, ok bool) {
 		mu.Lock()
 		defer mu.Unlock()
 
-		if stopped != nil || started == len(names) {
+		if isStopped || started == len(names) {
 			return 0, false
 		}
 		started++
@@ -106,10 +116,14 @@ func ForEach[R any](names []string, work func(name string) (R, error), collect f
 		mu.Lock()
 		defer mu.Unlock()
 
-		if stopped == nil && err != nil && isFatal(err) {
-			stopped = err
+		stops := err != nil && isFatal(err)
+		isStopped = isStopped || stops
+		waiting[index] = func() {
+			if stops && firstFatal == nil {
+				firstFatal = err
+			}
+			collect(result, err)
 		}
-		waiting[index] = func() { collect(result, err) }
 		for ; waiting[collected] != nil; collected++ {
 			waiting[collected]()
 			delete(waiting, collected)
@@ -126,5 +140,5 @@ func ForEach[R any](names []string, work func(name string) (R, error), collect f
 		})
 	}
 	workers.Wait()
-	return stopped
+	return firstFatal
 }

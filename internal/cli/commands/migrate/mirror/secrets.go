@@ -21,20 +21,19 @@ func (m *mount) copySecrets(ctx context.Context) error {
 		}
 		return names, err
 	}
-	tree, err := cli.KVWalker{List: list}.Walk(cli.KVPath{Mount: m.path})
+	copyAll := func(names []string) error { // during the walk, so that a failed run leaves progress for the next
+		return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
+			m.records.Add(1)
+			return copySecret(ctx, name)
+		})
+	}
+
+	tree, err := cli.KVWalker{List: list, Visit: copyAll}.Walk(cli.KVPath{Mount: m.path})
 	if err != nil {
 		return err
 	}
 	for _, err := range tree.Unlisted {
 		m.reportLoss(m.path, err.Error())
-	}
-
-	err = forEachParallel(ctx, tree.Names, func(ctx context.Context, name string) error {
-		m.records.Add(1)
-		return copySecret(ctx, name)
-	})
-	if err != nil {
-		return err
 	}
 	if isIncomplete.Load() { // a missing name may still exist
 		return nil

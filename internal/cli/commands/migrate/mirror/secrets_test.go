@@ -132,27 +132,55 @@ func TestCopyOfSecretsStaysInsideTheMount(t *testing.T) {
 			"GET kv/a":         clitest.OK(`{"data":{"key":"value"}}`),
 		})
 		old.MaxRequests = 20
-		from, err := api.NewClient(&api.Config{Address: old.URL})
-		if err != nil {
-			t.Fatal(err)
-		}
-		to := startKV(t, "kv", "1", "")
-		m := New(Config{From: from, To: to})
-		m.report, m.reported = takeover.NewReport(false), map[string]bool{}
 
-		kv := &mount{namespaceCopy: &namespaceCopy{Mirror: m, from: from, to: to}, path: "kv/"}
+		kv := mountFrom(t, old)
 		if err := kv.copySecrets(t.Context()); err != nil {
 			t.Fatalf("%q: %v", name, err)
 		}
 
-		if lost := fmt.Sprint(m.report.Lost); !strings.Contains(lost, "cannot use kv/"+name) {
+		if lost := fmt.Sprint(kv.report.Lost); !strings.Contains(lost, "cannot use kv/"+name) {
 			t.Errorf("%q is not reported: %s", name, lost)
 		}
 		if sent := old.Lines(); !slices.Equal(sent, []string{"GET kv?list=true", "GET kv/a"}) {
 			t.Errorf("%q led to the requests %q", name, sent)
 		}
-		if got, err := read(t.Context(), to, "kv/a"); err != nil || got["key"] != "value" {
+		if got, err := read(t.Context(), kv.to, "kv/a"); err != nil || got["key"] != "value" {
 			t.Errorf("beside %q, kv/a was copied as %v: %v", name, got, err)
 		}
 	}
+}
+
+func TestFailedListingLeavesProgress(t *testing.T) {
+	old := clitest.Serve(t, map[string]clitest.Response{
+		"GET kv?list=true":      clitest.OK(`{"data":{"keys":["bad/","good/"]}}`),
+		"GET kv/bad?list=true":  clitest.OK(`{"data":{"keys":["a","worse/"]}}`),
+		"GET kv/good?list=true": clitest.OK(`{"data":{"keys":["a"]}}`),
+		"GET kv/bad/a":          clitest.OK(`{"data":{"key":"value"}}`),
+		"GET kv/good/a":         clitest.OK(`{"data":{"key":"value"}}`),
+
+		"GET kv/bad/worse?list=true": {Status: 500, Body: `{"errors":["internal error"]}`},
+	})
+	kv := mountFrom(t, old)
+
+	if err := kv.copySecrets(t.Context()); !isFatal(err) {
+		t.Fatalf("got %v, want the listing's error", err)
+	}
+	for _, path := range []string{"kv/bad/a", "kv/good/a"} {
+		if got, err := read(t.Context(), kv.to, path); err != nil || got["key"] != "value" {
+			t.Errorf("%s was copied as %v: %v", path, got, err)
+		}
+	}
+}
+
+// mountFrom returns the copy of old's mount kv/ to a new server.
+func mountFrom(t *testing.T, old *clitest.FakeServer) *mount {
+	from, err := api.NewClient(&api.Config{Address: old.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	to := startKV(t, "kv", "1", "")
+	m := New(Config{From: from, To: to})
+	m.report, m.reported = takeover.NewReport(false), map[string]bool{}
+	return &mount{namespaceCopy: &namespaceCopy{Mirror: m, from: from, to: to}, path: "kv/"}
 }
