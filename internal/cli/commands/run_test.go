@@ -224,7 +224,7 @@ func hintNames(stderr string, names ...string) bool {
 	return at >= 0 && !slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(stderr[at:], name) })
 }
 
-// TestStatusLine shows what each mode does.
+// TestStatusModes shows what each mode does.
 func TestStatusModes(t *testing.T) {
 	for line, want := range map[string]cli.StatusMode{
 		"scan":                           cli.StatusLate,

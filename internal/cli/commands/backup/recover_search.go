@@ -51,7 +51,6 @@ func (o *recoverOptions) newSearch(c *cli.Call, client *api.Client, source, targ
 }
 
 func (s snapshotSearch) searchAndRecover(ctx context.Context) error {
-
 	snapshots, err := s.list(ctx)
 	if err != nil {
 		return err
@@ -81,6 +80,11 @@ func (s snapshotSearch) searchAndRecover(ctx context.Context) error {
 		cli.CountOf(len(snapshots), "snapshot"), s.source.APIPath("data"), advice)
 }
 
+// errorf returns a message that has its own advice. It shortens a wrapped denial for a terminal, but gets no further hint.
+func (s snapshotSearch) errorf(format string, args ...any) error {
+	return cli.Responsef("%s", s.call.ErrorText(cli.Responsef(format, args...)))
+}
+
 // list returns this cluster's snapshots, newest first. Those that no schedule is known to have written come last.
 func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	names := []string{s.options.schedule}
@@ -88,7 +92,7 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 		var err error
 		names, err = listSchedules(ctx, s.root)
 		if err != nil {
-			return nil, cli.Responsef("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. "+
+			return nil, s.errorf("%w\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. "+
 				"To skip the search, load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
 		}
 	}
@@ -106,7 +110,7 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	for _, name := range names {
 		listed, err := s.listSchedule(ctx, name)
 		if err != nil {
-			return nil, cli.Responsef("Error listing the snapshots of the schedule %s: %v\n%s. "+
+			return nil, s.errorf("Error listing the snapshots of the schedule %s: %w\n%s. "+
 				"To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
 		}
 
@@ -192,7 +196,7 @@ func (s snapshotSearch) planAndApply(
 ) (recoveryPlan, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
-		return recoveryPlan{}, cli.Responsef("Error loading %s, so the search stopped: %v\n"+
+		return recoveryPlan{}, s.errorf("Error loading %s, so the search stopped: %w\n"+
 			"To use another snapshot, load it and pass -snapshot-id", cli.Printable(snapshot.URL), err)
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
@@ -264,7 +268,7 @@ func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnaps
 
 	for _, snapshot := range older {
 		if _, err := s.planAndApply(ctx, snapshot, recoverOrReport); err != nil {
-			return cli.Responsef("%s", s.call.ErrorText(cli.Responsef("Older snapshots may have more missing paths. %w", err)))
+			return s.errorf("Older snapshots may have more missing paths. %w", err)
 		}
 	}
 	return nil

@@ -116,3 +116,16 @@ func TestRecoverOfAFolderStaysInsideIt(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchShortensADenialOnATerminal(t *testing.T) {
+	denied := clitest.Response{Status: 403, Body: `{"errors":["permission denied"]}`}
+	terminal := clitest.NewTerminal(t, clitest.Serve(t, map[string]clitest.Response{
+		"GET sys/internal/ui/mounts/kv/a":                     clitest.OK(`{"data":{"path":"kv/","type":"kv"}}`),
+		"GET sys/storage/raft/snapshot-auto/config?list=true": denied,
+	}))
+	terminal.ErrIsTTY = true
+
+	if got := terminal.Run("recover", "kv/a"); !strings.Contains(got.Stderr, "schedules: permission denied (HTTP 403)\n") {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -35,7 +35,6 @@ func snapshotListCommand() *cli.Command {
 		Setup: func(f *flag.FlagSet) cli.Action {
 			selection := declareSelection(f)
 			return withLocalFormat(f, func(ctx context.Context, c *cli.Call) error {
-
 				b, err := openBucket(c, selection)
 				if err != nil {
 					return err
