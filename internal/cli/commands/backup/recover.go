@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"net/http"
 	"strings"
@@ -185,11 +186,17 @@ func (o *recoverOptions) resolve(ctx context.Context, c *cli.Call, client *api.C
 	return target, err
 }
 
+// errSpaceInSource refuses a source that a header cannot carry. HTTP drops a final space, so the server would copy another secret.
+var errSpaceInSource = errors.New("a name that ends with a space cannot be recovered to another path: recover it without -from")
+
 // sendRecovery recovers one path. The client library's Recover cannot send a body.
 func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target cli.KVPath) (*api.Secret, error) {
 	req := client.NewRequest(http.MethodPut, "/v1/"+target.APIPath("data"))
 	req.Params.Set("recover_snapshot_id", o.snapshotID)
 	if source != target {
+		if strings.HasSuffix(source.Key, " ") {
+			return nil, errSpaceInSource
+		}
 		req.Headers.Set(api.RecoverSourcePathHeaderName, source.APIPath("data"))
 	}
 

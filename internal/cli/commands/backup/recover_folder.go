@@ -128,6 +128,11 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 		p.Warnings = recoverWarnings(secret)
 		return nil
 	}
+	if errors.Is(err, errSpaceInSource) {
+		p.Outcome = "failed"
+		p.Error = err.Error()
+		return nil
+	}
 	if !cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden) {
 		return err
 	}

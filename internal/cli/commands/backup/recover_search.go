@@ -309,7 +309,8 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		if snapshotLacksPath(err) {
 			continue
 		}
-		if dry.recursive && cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report will show the rejection
+		isRejected := errors.Is(err, errSpaceInSource) || cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden)
+		if dry.recursive && isRejected { // the folder's report will show the rejection
 			plan.paths = append(plan.paths, path)
 			continue
 		}

@@ -129,3 +129,20 @@ func TestSearchShortensADenialOnATerminal(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// The header with the source would lose the space, and so name another secret.
+func TestRecoverRefusesToCopyANameWithAFinalSpace(t *testing.T) {
+	server := clitest.Serve(t, map[string]clitest.Response{
+		"GET sys/internal/ui/mounts?read_snapshot_id=x": {Status: 400, Body: `{"errors":["no snapshots here"]}`},
+		"GET kv/old?list=true&read_snapshot_id=x":       clitest.OK(`{"data":{"keys":["db ","web"]}}`),
+		"PUT kv/new/web?recover_snapshot_id=x":          clitest.OK(`{"data":{"outcome":"created"}}`),
+	})
+
+	got := clitest.NewTerminal(t, server).Run("recover", "-snapshot-id=x", "-recursive", "-from=kv/old", "kv/new")
+	if got.Code != cli.ExitAPI || !strings.Contains(got.Stdout, "ends with a space") || !strings.Contains(got.Stdout, "1 created") {
+		t.Errorf("got %+v", got)
+	}
+	if sent := strings.Join(server.Lines(), "\n"); strings.Contains(sent, "kv/new/db") {
+		t.Errorf("the requests were:\n%s", sent)
+	}
+}
