@@ -268,3 +268,32 @@ func TestRecoverWarnsIfTheLastSnapshotIsMissing(t *testing.T) {
 	}
 	s.ok("recover secret/a", "WARNING!.*"+regexp.QuoteMeta(last[0]))
 }
+
+// A recovery's source travels in a header, which drops a space at either end.
+func TestRecoverKeepsSpacesInItsSource(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	exact := func(args ...string) {
+		t.Helper()
+		cmd := s.cluster.Vault(t.Context(), s.cluster.Nodes[0], args...)
+		cmd.Env = append(cmd.Env, s.env...)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%q: %v\n%s", args, err, out)
+		}
+	}
+
+	exact("write", "sys/mounts/ m", "type=kv")
+	exact("write", "/ m/a", "v=good")
+	exact("kv", "put", "secret/s/x /", "v=good")
+	s.ok("kv put secret/s/web v=good")
+	s.ok(snapshot + "backup")
+	s.ok("kv put secret/s/web v=bad")
+	s.ok("kv put secret/d/web v=bad")
+	s.ok(snapshot + "backup")
+
+	exact("recover", "-from=/ m/a", "/ m/b")
+	exact("read", "/ m/b")
+
+	s.exits(2, "recover -recursive -overwrite -from=secret/s secret/d", "ends with a space")
+	s.ok("kv get -field=v secret/d/web", `\Agood\z`)
+}

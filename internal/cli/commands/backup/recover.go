@@ -187,17 +187,21 @@ func (o *recoverOptions) resolve(ctx context.Context, c *cli.Call, client *api.C
 }
 
 // errSpaceInSource refuses a source that a header cannot carry. HTTP drops a final space, so the server would copy another secret.
-var errSpaceInSource = errors.New("a name that ends with a space cannot be recovered to another path: recover it without -from")
+var errSpaceInSource = errors.New("a name that ends with a space can be recovered only to its own path")
 
 // sendRecovery recovers one path. The client library's Recover cannot send a body.
 func (o *recoverOptions) sendRecovery(ctx context.Context, client *api.Client, source, target cli.KVPath) (*api.Secret, error) {
 	req := client.NewRequest(http.MethodPut, "/v1/"+target.APIPath("data"))
 	req.Params.Set("recover_snapshot_id", o.snapshotID)
 	if source != target {
-		if strings.HasSuffix(source.Key, " ") {
+		path := source.APIPath("data")
+		if strings.HasSuffix(path, " ") {
 			return nil, errSpaceInSource
 		}
-		req.Headers.Set(api.RecoverSourcePathHeaderName, source.APIPath("data"))
+		if strings.HasPrefix(path, " ") { // the server removes the slash, which protects the space
+			path = "/" + path
+		}
+		req.Headers.Set(api.RecoverSourcePathHeaderName, path)
 	}
 
 	body := map[string]any{}

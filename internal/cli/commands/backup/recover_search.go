@@ -309,8 +309,11 @@ func (s snapshotSearch) plan(ctx context.Context) (plan recoveryPlan, err error)
 		if snapshotLacksPath(err) {
 			continue
 		}
-		isRejected := errors.Is(err, errSpaceInSource) || cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden)
-		if dry.recursive && isRejected { // the folder's report will show the rejection
+		if dry.recursive && errors.Is(err, errSpaceInSource) { // no snapshot could recover it, so it must not choose one
+			s.report.add(s.call, recoveredPath{Path: path, Outcome: "failed", Error: err.Error()})
+			continue
+		}
+		if dry.recursive && cli.IsStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report will show the rejection
 			plan.paths = append(plan.paths, path)
 			continue
 		}
