@@ -140,11 +140,17 @@ func copyFrom(ctx context.Context, c *cli.Call, to *api.Client, o *oldServer) (*
 	}
 
 	status, err := sysapi.FetchStatus(ctx, from.WithNamespace("")) // after an error, assume Vault, which keeps more versions of a secret
+	fromStrongroom := err == nil && status.Strongroom != ""
+
+	status, err = sysapi.FetchStatus(ctx, to.WithNamespace("")) // after an error, assume Strongroom, the usual target
+	toVault := err == nil && status.Strongroom == ""
+
 	m := mirror.New(mirror.Config{
 		From:           from,
 		To:             to,
 		Interval:       interval,
-		FromStrongroom: err == nil && status.Strongroom != "",
+		FromStrongroom: fromStrongroom,
+		ToVault:        toVault,
 		Progress:       func(text string) { fmt.Fprintln(c.Stderr, text) },
 	})
 

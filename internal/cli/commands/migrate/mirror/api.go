@@ -41,7 +41,7 @@ func summarizeError(err error) string {
 
 // isFatal reports whether err stops the sync: a connection failure, a 5xx or a 429.
 func isFatal(err error) bool {
-	if err == nil {
+	if err == nil || isTooLargeForVault(err) {
 		return false
 	}
 

@@ -107,6 +107,12 @@ func (m *mount) reportOmissions(name string, metadata map[string]any) {
 		m.reportLoss(m.path+"metadata/"+name, "copied without metadata_cas_required, which the new server does not support")
 	}
 
+	for _, setting := range expirySettings {
+		if m.ToVault && metadata[setting] != nil {
+			m.reportLoss(m.path+"metadata/"+name, "copied without "+setting+", which the new server does not support")
+		}
+	}
+
 	for n, v := range asMap(metadata["versions"]) {
 		if v := asMap(v); isDeleted(v) && !asBool(v["destroyed"]) {
 			m.reportLoss(fmt.Sprintf("%sdata/%s?version=%s", m.path, name, n),
@@ -225,6 +231,9 @@ func (s *versionedSecret) readVersion(ctx context.Context, client *api.Client, n
 // secretSettings are the metadata fields that are copied with a secret.
 var secretSettings = []string{"cas_required", "custom_metadata", "delete_version_after", "max_versions"}
 
+// expirySettings are the metadata fields that only Strongroom has.
+var expirySettings = []string{"expires_at", "rotate_after"}
+
 // copy updates the secret on the new server. It writes the settings and any missing versions, and then deletes or destroys
 // versions to match the old server.
 func (s *versionedSecret) copy(ctx context.Context) error {
@@ -236,7 +245,7 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 			want[name] = v
 		}
 	}
-	for _, name := range []string{"expires_at", "rotate_after"} { // a read omits these fields when they are unset; writing "" clears them
+	for _, name := range expirySettings { // a read omits these fields when they are unset; writing "" clears them
 		if s.srcData[name] != nil || s.dstData[name] != nil {
 			want[name] = asString(s.srcData[name])
 		}

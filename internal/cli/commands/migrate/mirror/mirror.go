@@ -33,6 +33,7 @@ type Config struct {
 	Progress func(text string) // prints a progress message
 
 	FromStrongroom bool // From is neither Vault nor OpenBao
+	ToVault        bool // To is Vault or OpenBao
 }
 
 // Mirror copies data from one server to another, and tracks the progress.
@@ -133,7 +134,9 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	if err := m.syncNamespace(ctx, "", newRestrictions()); err != nil {
 		return nil, err
 	}
-	m.gains.report(m)
+	if !m.ToVault { // only Strongroom lets a policy allow more
+		m.gains.report(m)
+	}
 
 	m.reportLoss("auth/token/", "tokens and leases cannot be read from the old server; clients must log in again")
 	slices.SortFunc(m.report.Mounts, func(a, b takeover.Mount) int { return strings.Compare(a.Path, b.Path) })
@@ -226,6 +229,10 @@ type namespaceCopy struct {
 
 // reportOnce adds an entry to the report, unless an entry with the same path and text exists.
 func (m *Mirror) reportOnce(add func(r *takeover.Report, apiPath, text string), apiPath, text string) {
+	if m.ToVault {
+		text = withoutSnapshotAdvice(text)
+	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if key := apiPath + "\n" + text; !m.reported[key] {

@@ -143,6 +143,12 @@ func (r *namespaceCopy) copyPolicy(ctx context.Context, apiPath string) (copied 
 	}
 
 	body := policyBody(rules, data)
+	if r.ToVault {
+		if err := r.dropUnsupportedOptions(ctx, apiPath, body); err != nil {
+			return false, err
+		}
+	}
+
 	replaces, readErr := r.replacesOtherPolicy(ctx, apiPath, body)
 	if isFatal(readErr) {
 		return false, readErr

@@ -169,10 +169,15 @@ func (r *namespaceCopy) reportSchedules(ctx context.Context) error {
 		return nil
 	}
 
+	advice := "create it on the new server, with a new path_prefix"
+	if r.ToVault { // only Vault Enterprise has schedules
+		advice = "set up backups for the new server"
+	}
+
 	existing, _ := list(ctx, r.to.WithNamespace(""), apiPath) // if this fails, all schedules are reported
 	for _, name := range names {
 		if !slices.Contains(existing, name) {
-			r.reportLoss(apiPath+"/"+name, "snapshot schedules are not copied; create it on the new server, with a new path_prefix")
+			r.reportLoss(apiPath+"/"+name, "snapshot schedules are not copied; "+advice)
 		}
 	}
 	return nil
