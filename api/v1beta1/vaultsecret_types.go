@@ -109,6 +109,11 @@ type VaultSecretSource struct {
 	// +listType=map
 	// +listMapKey=key
 	Generate []GeneratedKey `json:"generate,omitempty"`
+	// Base64Keys lists the keys whose values the server stores in base64, such as a keystore. The operator decodes them before it
+	// applies any rewrite rule or template.
+	// +optional
+	// +listType=set
+	Base64Keys []string `json:"base64Keys,omitempty"`
 }
 
 // GeneratedKey is a key of a KV secret. The key's initial value is generated from a password policy. An existing value is
@@ -141,6 +146,7 @@ type KVSource struct {
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path) ? 1 : 0) == 1",message="set exactly one of kv, find and path"
 // +kubebuilder:validation:XValidation:rule="!has(self.generate) || has(self.kv)",message="generate works only with kv, not with find or path"
+// +kubebuilder:validation:XValidation:rule="!has(self.base64Keys) || has(self.kv)",message="base64Keys works only with kv, not with find or path"
 type VaultSecretPart struct {
 	// Name lets templates refer to this source, as in {{ .Sources.NAME.KEY }}.
 	// +optional
@@ -157,6 +163,11 @@ type VaultSecretPart struct {
 	// +listType=map
 	// +listMapKey=key
 	Generate []GeneratedKey `json:"generate,omitempty"`
+	// Base64Keys lists the keys whose values the server stores in base64, such as a keystore. The operator decodes them before it
+	// applies any rewrite rule or template.
+	// +optional
+	// +listType=set
+	Base64Keys []string `json:"base64Keys,omitempty"`
 	// Find reads all secrets under a prefix of a KV engine.
 	// +optional
 	Find *FindSource `json:"find,omitempty"`

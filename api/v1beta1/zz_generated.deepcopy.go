@@ -2169,6 +2169,11 @@ func (in *VaultSecretPart) DeepCopyInto(out *VaultSecretPart) {
 		*out = make([]GeneratedKey, len(*in))
 		copy(*out, *in)
 	}
+	if in.Base64Keys != nil {
+		in, out := &in.Base64Keys, &out.Base64Keys
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Find != nil {
 		in, out := &in.Find, &out.Find
 		*out = new(FindSource)
@@ -2224,6 +2229,11 @@ func (in *VaultSecretSource) DeepCopyInto(out *VaultSecretSource) {
 	if in.Generate != nil {
 		in, out := &in.Generate, &out.Generate
 		*out = make([]GeneratedKey, len(*in))
+		copy(*out, *in)
+	}
+	if in.Base64Keys != nil {
+		in, out := &in.Base64Keys, &out.Base64Keys
+		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
 }

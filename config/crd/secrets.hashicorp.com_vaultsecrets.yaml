@@ -183,6 +183,14 @@ spec:
               source:
                 description: Source is the secret to read.
                 properties:
+                  base64Keys:
+                    description: |-
+                      Base64Keys lists the keys whose values the server stores in base64, such as a keystore. The operator decodes them before it
+                      applies any rewrite rule or template.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: set
                   generate:
                     description: |-
                       Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
@@ -250,6 +258,14 @@ spec:
                   description: VaultSecretPart is one entry in the sources list of
                     a VaultSecret.
                   properties:
+                    base64Keys:
+                      description: |-
+                        Base64Keys lists the keys whose values the server stores in base64, such as a keystore. The operator decodes them before it
+                        applies any rewrite rule or template.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: set
                     excludes:
                       description: |-
                         Excludes lists regular expressions. A key is dropped if it matches one of them. Keys are matched before the rewrite rules
@@ -389,6 +405,8 @@ spec:
                       ? 1 : 0) == 1'
                   - message: generate works only with kv, not with find or path
                     rule: '!has(self.generate) || has(self.kv)'
+                  - message: base64Keys works only with kv, not with find or path
+                    rule: '!has(self.base64Keys) || has(self.kv)'
                 maxItems: 16
                 minItems: 1
                 type: array

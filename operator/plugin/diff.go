@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -117,13 +118,14 @@ type part struct {
 	name               string
 	includes, excludes []string
 	rewrite            []any
+	base64Keys         []string
 }
 
 func parts(object *unstructured.Unstructured) []part {
 	spec, _, _ := unstructured.NestedMap(object.Object, "spec")
 	list, found, _ := unstructured.NestedSlice(spec, "sources")
 	if !found {
-		one := map[string]any{}
+		one, _, _ := unstructured.NestedMap(spec, "source")
 		if object.GetKind() == "VaultStaticSecret" {
 			one, _, _ = unstructured.NestedMap(spec, "destination", "transformation")
 		}
@@ -136,6 +138,7 @@ func parts(object *unstructured.Unstructured) []part {
 		p.includes, _, _ = unstructured.NestedStringSlice(each, "includes")
 		p.excludes, _, _ = unstructured.NestedStringSlice(each, "excludes")
 		p.rewrite, _, _ = unstructured.NestedSlice(each, "rewrite")
+		p.base64Keys, _, _ = unstructured.NestedStringSlice(each, "base64Keys")
 		if _, find, _ := unstructured.NestedMap(each, "find"); find {
 			p.name = ""
 		}
@@ -170,15 +173,52 @@ func (p part) add(to map[string][]byte, data map[string]any) error {
 			}
 			name = pattern.ReplaceAllString(name, text(rule, "replacement"))
 		}
-		value, isText := data[key].(string)
-		to[name] = []byte(value)
-		if !isText {
-			if to[name], err = json.Marshal(data[key]); err != nil {
-				return err
-			}
+
+		to[name], err = p.render(key, data[key])
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// render returns a value as the operator writes it.
+func (p part) render(key string, value any) ([]byte, error) {
+	text, isText := value.(string)
+	if slices.Contains(p.base64Keys, key) {
+		decoded, err := base64.StdEncoding.DecodeString(text)
+		if !isText || err != nil {
+			return nil, fmt.Errorf("key %q of %s is not base64: encode its value, or remove the key from base64Keys", key, p.name)
+		}
+		return decoded, nil
+	}
+
+	if isText {
+		return []byte(text), nil
+	}
+	return json.Marshal(value)
+}
+
+// isPlainCopy reports whether a key's template only copies the source's key of that name, so that the two can be compared.
+func isPlainCopy(object *unstructured.Unstructured, key string) bool {
+	template := cmp.Or(
+		text(object.Object, "spec", "target", "template", "stringData", key),
+		text(object.Object, "spec", "destination", "transformation", "templates", key, "text"),
+	)
+	return regexp.MustCompile(`^\{\{-? *(\.Secrets)?\.` + regexp.QuoteMeta(key) + ` *-?\}\}$`).MatchString(template)
+}
+
+// templatedKeys returns the keys of the Secret that the resource's templates or fixed values define.
+func templatedKeys(object *unstructured.Unstructured) (keys []string) {
+	for _, path := range [][]string{
+		{"spec", "target", "template", "stringData"},
+		{"spec", "target", "template", "data"},
+		{"spec", "destination", "transformation", "templates"},
+	} {
+		templates, _, _ := unstructured.NestedMap(object.Object, path...)
+		keys = slices.AppendSeq(keys, maps.Keys(templates))
+	}
+	return keys
 }
 
 func matches(patterns []string, key string) (bool, error) {
@@ -206,10 +246,8 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 		mac.Write(value)
 		return hex.EncodeToString(mac.Sum(nil)[:4])
 	}
-	_, templated, _ := unstructured.NestedMap(object.Object, "spec", "target", "template", "stringData")
-	if !templated {
-		_, templated, _ = unstructured.NestedMap(object.Object, "spec", "destination", "transformation", "templates")
-	}
+
+	templates := templatedKeys(object)
 	table := tabwriter.NewWriter(c.Stdout, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(table, "KEY\tSOURCE\tSECRET\t")
 	differ := 0
@@ -218,11 +256,14 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		ours, inSource := source[name]
 		theirs, inSecret := held[name]
+		isOnlyOnOneSide := !inSource || !inSecret
+		mayBeRendered := slices.Contains(templates, name) && !isPlainCopy(object, name)
+
 		word := "same"
 		switch {
 		case name == "_raw" && !inSource:
 			word = "the server's full response"
-		case templated && (!inSource || !inSecret):
+		case len(templates) > 0 && isOnlyOnOneSide, mayBeRendered && !hmac.Equal(ours, theirs):
 			word = "by template"
 		case !inSource:
 			word = "only in the Secret"

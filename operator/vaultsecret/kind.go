@@ -119,22 +119,27 @@ func (g *gathered) GoString() string { return g.says }
 // String keeps %v from printing the data.
 func (g *gathered) String() string { return g.says }
 
-// readKV reads a KV secret, unless known has it under its path.
-func (k *Kind) readKV(ctx context.Context, login vaultclient.Login, spec v1beta1.KVSource, known map[string]*source.Secret) (*source.Secret, error) {
+// readKV reads a KV secret, unless known has it under its path, and decodes its base64Keys.
+func (k *Kind) readKV(ctx context.Context, login vaultclient.Login, spec v1beta1.KVSource, base64Keys []string, known map[string]*source.Secret) (*source.Secret, error) {
 	kv, err := source.ParseKV(spec)
 	if err != nil {
 		return nil, err
 	}
-	if secret := known[kv.Path]; secret != nil {
-		return secret, nil
+
+	secret := known[kv.Path]
+	if secret == nil {
+		secret, err = k.Source.Read(ctx, login, kv)
+		if err != nil {
+			return nil, err
+		}
 	}
-	return k.Source.Read(ctx, login, kv)
+	return decodeKeys(secret, base64Keys)
 }
 
 // gather reads every source, and fails if one cannot be read. KV secrets in known are not read again.
 func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.VaultSecret, known map[string]*source.Secret) (*gathered, error) {
 	if vs.Spec.Source != nil {
-		secret, err := k.readKV(ctx, login, vs.Spec.Source.KV, known)
+		secret, err := k.readKV(ctx, login, vs.Spec.Source.KV, vs.Spec.Source.Base64Keys, known)
 		if err != nil {
 			return nil, err
 		}
@@ -218,7 +223,7 @@ func brief(texts []string) string {
 func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.VaultSecretPart, known map[string]*source.Secret) ([]*source.Secret, error) {
 	switch {
 	case part.KV != nil:
-		secret, err := k.readKV(ctx, login, *part.KV, known)
+		secret, err := k.readKV(ctx, login, *part.KV, part.Base64Keys, known)
 		return []*source.Secret{secret}, err
 	case part.Path != "":
 		secret, err := k.Source.ReadPath(ctx, login, part.Path)

@@ -1,6 +1,7 @@
 package vaultsecret
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -26,6 +27,32 @@ func asKey(name string) string {
 		}
 		return '_'
 	}, name)
+}
+
+// decodeKeys returns a secret with some values decoded from base64. A key that the secret lacks is ignored. Errors are Problems:
+// TemplateError.
+func decodeKeys(secret *source.Secret, keys []string) (*source.Secret, error) {
+	if len(keys) == 0 {
+		return secret, nil
+	}
+
+	decoded := *secret // other sources may share the original
+	decoded.Data = maps.Clone(secret.Data)
+	for _, key := range keys {
+		value, found := secret.Data[key]
+		if !found {
+			continue
+		}
+
+		text, isText := value.(string)
+		binary, err := base64.StdEncoding.DecodeString(text)
+		if !isText || err != nil {
+			return nil, condition.Problemf(v1beta1.ReasonTemplateError,
+				"key %q of %s is not base64: encode its value, or remove the key from base64Keys", key, secret.Name)
+		}
+		decoded.Data[key] = string(binary)
+	}
+	return &decoded, nil
 }
 
 // rename returns the data of a secret after the filters and rewrites of its part. Errors are Problems: InvalidSpec.
