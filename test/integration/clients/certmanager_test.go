@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/thirdparty"
 )
 
 // certManager is a folder with cert-manager's controllers and, in crds, its resource types: see the module certmanager.
@@ -29,10 +30,10 @@ func certManager(t *testing.T) string {
 	for _, name := range []string{"go.mod", "go.sum", "main.go"} {
 		sum.Write(must[[]byte](t)(os.ReadFile(filepath.Join("certmanager", name))))
 	}
-	return cached(t, filepath.Join("programs", "cert-manager-"+hex.EncodeToString(sum.Sum(nil)[:6])), func(dir string) error {
+	return thirdparty.Cached(t, filepath.Join("programs", "cert-manager-"+hex.EncodeToString(sum.Sum(nil)[:6])), func(dir string) error {
 		t.Log("building cert-manager, this once")
 		// With the product's flags, the packages that both import are compiled once.
-		if err := compile(t, "certmanager", "GOFLAGS="+gobuild.Flags, "build", "-o", dir+"/", "."); err != nil {
+		if err := thirdparty.Compile(t, "certmanager", "GOFLAGS="+gobuild.Flags, "build", "-o", dir+"/", "."); err != nil {
 			return err
 		}
 		list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "github.com/cert-manager/cert-manager")

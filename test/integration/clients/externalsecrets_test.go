@@ -19,11 +19,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
 	"github.com/strongroom/strongroom/test/helpers/poll"
-)
-
-const (
-	esoModule  = "github.com/external-secrets/external-secrets"
-	esoVersion = "v0.16.2"
+	"github.com/strongroom/strongroom/test/helpers/thirdparty"
 )
 
 // ownStore has a role of its own, which may also write.
@@ -39,38 +35,6 @@ spec:
       auth:
         kubernetes: {role: app, serviceAccountRef: {name: app}}
 `
-
-// buildESO returns a directory with the binary of the External Secrets Operator, and its CRDs in bundle.yaml.
-// This is not the released binary, which links dozens of clouds' SDKs. Two files of imports are replaced, so that
-// Vault is the only provider and there are no generators. All other code, and every dependency's version, is the release's.
-func buildESO(t *testing.T) string {
-	return cached(t, filepath.Join("programs", "external-secrets-vault-"+esoVersion), func(dir string) error {
-		t.Log("building the External Secrets Operator, which takes minutes")
-		download := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", esoModule+"@"+esoVersion)
-		download.Dir = dir
-		out, err := download.Output()
-		var module struct{ Dir string }
-		if err != nil || json.Unmarshal(out, &module) != nil {
-			return fmt.Errorf("download %s: %v\n%s", esoModule, err, out)
-		}
-		source := t.TempDir() // an overlay cannot replace files in the module cache
-		if err := os.CopyFS(source, os.DirFS(module.Dir)); err != nil {
-			return err
-		}
-		for file, text := range map[string]string{
-			"pkg/provider/register/register.go":  `package register; import _ "` + esoModule + `/pkg/provider/vault"`,
-			"pkg/generator/register/register.go": "package register",
-		} {
-			if err := os.WriteFile(filepath.Join(source, file), []byte(text+"\n"), 0o600); err != nil {
-				return err
-			}
-		}
-		if err := compile(t, source, "", "build", "-ldflags", "-s -w", "-o", dir+"/", "."); err != nil {
-			return err
-		}
-		return os.CopyFS(dir, os.DirFS(filepath.Join(source, "deploy", "crds")))
-	})
-}
 
 // eso is a running operator, with a Kubernetes and a server that uses TLS.
 type eso struct {
@@ -150,7 +114,7 @@ func (e eso) awaitEvent(t *testing.T, name, text string) {
 
 // startESO also creates the role, the store and the ExternalSecret of the guide.
 func startESO(t *testing.T) eso {
-	dir, certs := buildESO(t), t.TempDir()
+	dir, certs := thirdparty.ExternalSecrets(t), t.TempDir()
 	e := eso{kubetest.New(t), startDev(t, "-dev-tls", "-dev-tls-cert-dir="+certs), filepath.Join(certs, "vault-ca.pem")}
 	e.server.addr = strings.Replace(e.server.addr, "http:", "https:", 1)
 	e.kubectl(t, "", "create", "-f", filepath.Join(dir, "bundle.yaml"))

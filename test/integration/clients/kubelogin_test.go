@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/thirdparty"
 )
 
 // kubelogin gets the token that kubectl shows to a cluster. The test is manual, because not every module proxy serves its dependencies.
@@ -22,7 +23,7 @@ func TestKubelogin(t *testing.T) {
 	addr := freeport.Addr(t)
 	callback := strings.Replace("http://"+addr, "127.0.0.1", "localhost", 1)
 	app, token := withApplication(t, s, "public", callback)
-	cmd := exec.Command(released(t, "github.com/int128/kubelogin@v1.36.4"), "get-token", "--oidc-issuer-url="+app.issuer, "--oidc-client-id="+app.id,
+	cmd := exec.Command(thirdparty.Install(t, "github.com/int128/kubelogin@v1.36.4"), "get-token", "--oidc-issuer-url="+app.issuer, "--oidc-client-id="+app.id,
 		"--oidc-extra-scope=email", "--listen-address="+addr, "--skip-open-browser", "--token-cache-dir="+filepath.Join(t.TempDir(), "cache"))
 	login := run(t, cmd)
 	said := func() string { return string(must[[]byte](t)(os.ReadFile(login.Log))) }

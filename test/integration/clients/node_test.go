@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/thirdparty"
 )
 
 // nodeModules is a folder with what node/package-lock.json names, in the user's cache; npm fills it when the lock is new.
@@ -20,7 +22,7 @@ func nodeModules(t *testing.T) string {
 		t.Fatal(err)
 	}
 	sum := sha256.Sum256(lock)
-	return filepath.Join(cached(t, filepath.Join("compat-node", hex.EncodeToString(sum[:6])), func(dir string) error {
+	return filepath.Join(thirdparty.Cached(t, filepath.Join("compat-node", hex.EncodeToString(sum[:6])), func(dir string) error {
 		for _, name := range []string{"package.json", "package-lock.json", ".npmrc"} {
 			content, err := os.ReadFile(filepath.Join("node", name))
 			if err != nil {
