@@ -6,6 +6,8 @@ import (
 	"context"
 	"os"
 
+	"github.com/hashicorp/vault/api"
+
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/csi"
@@ -26,7 +28,8 @@ func companions() map[string]cli.Program {
 			return injector.Main(ctx, args, os.LookupEnv, os.Stdout, os.Stderr)
 		},
 		"kubectl": func(ctx context.Context, args []string) int {
-			return plugin.Main(ctx, args, plugin.IO{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv})
+			login := func() (*api.Client, error) { return cli.CurrentClient(cli.ProcessIO()) }
+			return plugin.Main(ctx, args, plugin.IO{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Login: login})
 		},
 	}
 }

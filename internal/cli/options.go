@@ -173,6 +173,23 @@ func (c *Call) Client() (*api.Client, error) {
 	return client, nil
 }
 
+// CurrentClient returns the client of a command without flags: that of the current context, or of the environment. It is for the kubectl
+// plugin, and never tries the default address.
+func CurrentClient(sys IO) (*api.Client, error) {
+	options, flags := NewOptions(sys), flag.NewFlagSet("", flag.ContinueOnError)
+	options.declare(flags, Formatted)
+	c := &Call{Screen: Screen{sys, options}, Words: []string{"vault"}, Flags: flags}
+	if _, err := c.SelectContext(); err != nil {
+		return nil, err
+	}
+	if options.Address == "" && options.AgentAddress == "" {
+		return nil, errors.New("no server is selected: set VAULT_ADDR or VAULT_CONTEXT, and run `vault login`")
+	}
+
+	options.WrapTTL = TTL{}
+	return c.Client()
+}
+
 // BareClient is a client with no token, for logins and for requests that need none.
 func (c *Call) BareClient() (*api.Client, error) {
 	selection, err := c.SelectContext()

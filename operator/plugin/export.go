@@ -49,14 +49,32 @@ func export(ctx context.Context, c *call) error {
 }
 
 func newExporter(c *call) (*exporter, error) {
-	if c.namespace != "" && len(validation.IsDNS1123Label(c.namespace)) > 0 {
-		return nil, fmt.Errorf("-n %q is not a valid Kubernetes namespace name", c.namespace)
-	}
-	isInvalidName := func(name string) bool { return len(validation.IsDNS1123Subdomain(name)) > 0 }
-	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), isInvalidName) {
-		return nil, fmt.Errorf("--auth-ref %q must name a VaultAuth, as NAME or NAMESPACE/NAME", c.authRef)
+	if err := c.checkReferences(); err != nil {
+		return nil, err
 	}
 
+	client, err := c.clientFromEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	return &exporter{call: c, client: client, taken: map[string]bool{}}, nil
+}
+
+// checkReferences checks the flags whose values go into manifests.
+func (c *call) checkReferences() error {
+	if c.namespace != "" && len(validation.IsDNS1123Label(c.namespace)) > 0 {
+		return fmt.Errorf("-n %q is not a valid Kubernetes namespace name", c.namespace)
+	}
+	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), isInvalidName) {
+		return fmt.Errorf("--auth-ref %q must name a VaultAuth, as NAME or NAMESPACE/NAME", c.authRef)
+	}
+	return nil
+}
+
+func isInvalidName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) > 0 }
+
+// clientFromEnvironment returns a client with the caller's own token.
+func (c *call) clientFromEnvironment() (*vault.Client, error) {
 	if c.serverNamespace == "" {
 		c.serverNamespace = c.Getenv("VAULT_NAMESPACE")
 	}
@@ -68,7 +86,7 @@ func newExporter(c *call) (*exporter, error) {
 		return nil, err
 	}
 	if token == "" {
-		return nil, errors.New("export needs a server and a token: set VAULT_TOKEN, and either set VAULT_ADDR or pass --address")
+		return nil, fmt.Errorf("%s needs a server and a token: set VAULT_TOKEN, and either set VAULT_ADDR or pass --address", c.command)
 	}
 
 	client, err := c.dial(at)
@@ -76,7 +94,7 @@ func newExporter(c *call) (*exporter, error) {
 		return nil, err
 	}
 	client.SetToken(token)
-	return &exporter{call: c, client: client, taken: map[string]bool{}}, nil
+	return client, nil
 }
 
 func (e *exporter) recordOmission(path, format string, args ...any) {

@@ -14,12 +14,16 @@ import (
 	"strings"
 	"time"
 
+	vault "github.com/hashicorp/vault/api"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/strongroom/strongroom/operator/plugin/internal/handover"
 )
 
 // group is of the operator's kinds; a test compares these names with the API's.
@@ -41,10 +45,13 @@ const usage = `Usage: kubectl strongroom COMMAND [options]
   sync NAME       make the operator sync a resource now, and print the result
   explain NAME    check each step from the connection to the target, and show which one fails and how to fix it
   diff NAME       compare the keys of the source with those of the Secret; values are never shown
-  migrate         print manifests that replace ExternalSecrets, SecretStores, PushSecrets and SealedSecrets
+  adopt           move Secrets' values to the server, and let the operator sync them, without changing the Secrets
+  release         remove the resources that sync Secrets, and keep the Secrets
+  migrate         print manifests that replace the ExternalSecrets, SecretStores and PushSecrets that use Vault
   export          print a server's ACL policies and auth roles as manifests, without secrets
 
-NAME may be KIND/NAME. kubectl strongroom COMMAND --help lists the options.
+NAME may be KIND/NAME. adopt and release take the names of Secrets, -n or -A, and only print a plan unless you pass -apply.
+kubectl strongroom COMMAND --help lists the options.
 `
 
 // IO is what a run reads and writes.
@@ -52,12 +59,16 @@ type IO struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
+	// Login returns a client with the user's own login, for adopt. If it is nil, VAULT_ADDR and VAULT_TOKEN are used.
+	Login func() (*vault.Client, error)
 }
 
 // Main carries out one command line, without the program's name, and returns the exit code: 0 done and all is well; 1 a
 // problem, which stderr or the output names; 2 wrong usage.
 func Main(ctx context.Context, args []string, sys IO) int {
-	commands := map[string]func(context.Context, *call) error{"sync": syncCommand, "explain": explain, "diff": diff, "migrate": migrate, "export": export}
+	commands := map[string]func(context.Context, *call) error{
+		"sync": syncCommand, "explain": explain, "diff": diff, "adopt": adopt, "release": release, "migrate": migrate, "export": export,
+	}
 	if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, args[0]) {
 		fmt.Fprint(sys.Stdout, usage)
 		return 0
@@ -77,7 +88,7 @@ func Main(ctx context.Context, args []string, sys IO) int {
 		return 2
 	}
 	if err := run(ctx, c); err != nil {
-		if !errors.Is(err, errSaid) {
+		if !errors.Is(err, errSaid) && !errors.Is(err, handover.ErrIncomplete) {
 			fmt.Fprintln(sys.Stderr, "kubectl strongroom:", err)
 		}
 		return 1
@@ -102,8 +113,11 @@ type call struct {
 	all                                  bool
 	mount, operatorNamespace             string
 	authRef, serverNamespace             string
+	apply                                bool
+	outputDir                            string
 
-	kube dynamic.Interface
+	config *rest.Config
+	kube   dynamic.Interface
 }
 
 // exportFlags defines the options of export, which uses no cluster.
@@ -122,18 +136,23 @@ func (c *call) clusterFlags(flags *flag.FlagSet) {
 	flags.StringVar(&c.context, "context", "", "`name` of the kubeconfig context to use")
 	flags.StringVar(&c.namespace, "n", "", "`namespace` (default: the namespace of the context)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
-	if c.command == "migrate" {
+
+	switch c.command {
+	case "adopt", "release":
+		c.handoverFlags(flags)
+	case "migrate":
 		flags.Func("f", "`file` to read manifests from, or - for stdin; may be repeated (default: read the resources from the cluster)", func(name string) error {
 			c.files = append(c.files, name)
 			return nil
 		})
 		flags.BoolVar(&c.all, "A", false, "read resources from all namespaces")
-		flags.StringVar(&c.mount, "mount", "secret", "KV `mount` that will store the values from SealedSecrets")
+		flags.StringVar(&c.mount, "mount", "secret", "KV `mount` to name in the adopt commands that migrate suggests")
 		flags.StringVar(&c.operatorNamespace, "operator-namespace", "vault-secrets-operator", "`namespace` for the resources that replace ClusterSecretStores")
-	} else {
+	default:
 		flags.StringVar(&c.kind, "kind", "", "`kind` of the resource, if resources of several kinds have the same name")
 		flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "maximum `time` for the command")
 	}
+
 	if c.command == "explain" || c.command == "diff" {
 		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the server address that the resource uses)")
 	}
@@ -158,8 +177,12 @@ func (c *call) parse(args []string) error {
 			c.names, args = append(c.names, args[0]), args[1:]
 		}
 	}
+
 	want := 1
-	if c.command == "migrate" || c.command == "export" {
+	switch c.command {
+	case "adopt", "release":
+		return c.checkHandoverFlags()
+	case "migrate", "export":
 		want = 0
 	}
 	if len(c.names) != want {
@@ -182,6 +205,8 @@ func (c *call) connect() error {
 			return fmt.Errorf("read the kubeconfig: %w", err)
 		}
 	}
+
+	c.config = config
 	if c.kube, err = dynamic.NewForConfig(config); err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}

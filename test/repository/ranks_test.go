@@ -106,7 +106,7 @@ var areas = []area{
 	{"internal/csi", []string{"usertext", "settings", "internal/agent", "internal/kube"}},
 	{"internal/injector", []string{"internal/base/timing", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},
 	{"operator", []string{
-		"internal/base/reconnect", "internal/base/templatelimit", "internal/base/timing",
+		"internal/base/atomicfile", "internal/base/minjson", "internal/base/reconnect", "internal/base/templatelimit", "internal/base/timing",
 		"usertext", "api", "internal/accessreport",
 	}},
 	{"cmd/strongroom-operator", []string{"internal/base/timing", "operator", "api", "config"}},

@@ -3,6 +3,7 @@
 //
 //	go run ./test/bench/operator                  10,000 VaultSecrets in 100 namespaces; takes about ten minutes
 //	go run ./test/bench/operator -secrets 1000 -namespaces 10 -outage 20s
+//	go run ./test/bench/operator -adopt           `kubectl strongroom adopt` and `release`, with 100 and with 1,000 Secrets
 //
 // It needs Linux, and asserts nothing: it prints what it measured, beside what the operator is to reach on two cores.
 package main
@@ -40,6 +41,7 @@ type options struct {
 	rest       time.Duration // how long requests are counted while nothing happens
 	outage     time.Duration // how long the server is gone
 	coldOnly   bool          // end after the cold start and the plain Secrets
+	adopt      bool          // measure adopt and release instead
 	keep       bool          // the files, with all logs
 	args       string        // more arguments for the operator
 	out, log   io.Writer
@@ -54,6 +56,7 @@ func main() {
 	flag.DurationVar(&o.rest, "rest", time.Minute, "how long requests are counted while nothing happens")
 	flag.DurationVar(&o.outage, "outage", time.Minute, "how long the server is gone")
 	flag.BoolVar(&o.coldOnly, "cold", false, "measure only the cold start, beside plain Secrets (two minutes)")
+	flag.BoolVar(&o.adopt, "adopt", false, "measure only adopt and release, with 100 and with 1,000 Secrets (two minutes)")
 	flag.BoolVar(&o.keep, "keep", false, "keep the data and logs")
 	flag.StringVar(&o.args, "args", "", "more `arguments` for the operator")
 	flag.Parse()
@@ -82,6 +85,10 @@ func run(ctx context.Context, o options) error {
 	defer s.Stop() //nolint:errcheck // what was measured counts
 	b := &bench{options: o, stage: s}
 	fmt.Fprintf(o.out, "%s, %d cores, all processes on this machine; load average at the start %s.\n\n", runtime.Version(), runtime.NumCPU(), load())
+	if o.adopt {
+		return b.handover(ctx)
+	}
+
 	fmt.Fprintf(o.out, "%d VaultSecrets in %d namespaces.\n\n| what | measured | to reach with 10000 in 100 | load average |\n|---|---:|---:|---:|\n", o.secrets, o.namespaces)
 	steps := []func(context.Context) error{b.fill, b.cold, b.plain}
 	if !o.coldOnly {

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -38,11 +37,8 @@ func (s *Stage) Tenant(ctx context.Context, namespace string) error {
 			"bound_service_account_names": "default", "bound_service_account_namespaces": namespace,
 			"token_policies": namespace, "token_ttl": "1h",
 		}),
-		s.Kube.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}),
+		s.Namespace(ctx, namespace),
 	); err != nil {
-		return err
-	}
-	if err := s.Plane.WaitServiceAccount(ctx, namespace, "default"); err != nil {
 		return err
 	}
 	return errors.Join(

@@ -15,6 +15,7 @@ import (
 func kubernetesFixtures() map[string]fixture {
 	return map[string]fixture{
 		"guides/operator":          {kubeInstall, kubeOperatorSetup},
+		"guides/move-in":           {kubeInstall, kubeMoveInSetup},
 		"guides/config-resources":  {kubeInstall, kubeConfigResourcesSetup},
 		"guides/injector":          {kubeInstall, kubeInjectorSetup},
 		"guides/workloads":         {kubeInstall, kubeVolumesSetup},
@@ -24,9 +25,28 @@ func kubernetesFixtures() map[string]fixture {
 	}
 }
 
-func kubeOperatorSetup(t *testing.T, s *session) {
+func kubeStartOperatorForApps(t *testing.T, s *session) {
 	t.Setenv("STRONGROOM_APPS_ROLE", "true")
 	kubeStartOperator(t, s, "--operator-namespace=default", "--server-tls-secret=unused/unused") // the proxy has no TLS
+}
+
+// kubeMoveInSetup creates the Secrets that the page's output shows.
+func kubeMoveInSetup(t *testing.T, s *session) {
+	kubeStartOperatorForApps(t, s)
+	s.run(t, kubeCreateAppsRole)
+	s.run(t, `kubectl create namespace shop
+kubectl wait --for=create serviceaccount/default -n shop
+kubectl create secret generic db -n shop --from-literal=user=shop --from-literal=password=correct-horse
+kubectl create secret generic keystore -n shop --from-file=keystore.jks=<(printf '\xfe\xed\xfe\xed')
+kubectl create secret generic web-tls -n shop --from-literal=tls.key=key
+kubectl annotate secret web-tls -n shop cert-manager.io/certificate-name=web
+kubectl create secret generic vault-recovery -n vault --from-literal=UNSEAL_KEY=key`)
+	kubeAfterPage(t, s, `kubectl get secret db -n shop -o jsonpath={.data.password} | base64 -d | grep -x correct-horse
+test -z "$(kubectl get vaultsecrets -A -o name)"`)
+}
+
+func kubeOperatorSetup(t *testing.T, s *session) {
+	kubeStartOperatorForApps(t, s)
 
 	// kubectl wait cannot compare with a value that contains "=".
 	const inSync = `want=$(vault kv get -field=password secret/shop/db | base64)

@@ -1,0 +1,260 @@
+package handover
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"strings"
+
+	vault "github.com/hashicorp/vault/api"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+)
+
+// checkPrefix starts the names of a trial sync's VaultSecret and Secret.
+const checkPrefix = "adopt-check-"
+
+// AdoptOptions are the options of Adopt.
+type AdoptOptions struct {
+	Options
+	Mount   string
+	AuthRef string // empty for the operator's default
+	Dir     string // for the manifests; empty for none
+}
+
+type adoptRun struct {
+	AdoptOptions
+	cluster *Cluster
+	store   *kvStore
+}
+
+// Adopt copies Secrets to the server, and makes a VaultSecret the owner of each.
+func Adopt(ctx context.Context, cluster *Cluster, server *vault.Client, options AdoptOptions) error {
+	store, err := openStore(ctx, server, options.Mount)
+	if err != nil {
+		return err
+	}
+	r := &adoptRun{AdoptOptions: options, cluster: cluster, store: store}
+
+	all, err := r.plan(ctx)
+	if err != nil {
+		return err
+	}
+	r.printPlan(all)
+
+	if moving := having(all, proceed); r.Apply && len(moving) > 0 {
+		if err := r.applyPlan(ctx, moving); err != nil {
+			return err
+		}
+		r.printResult(all, moving)
+	}
+	return exitError(all, r.Options)
+}
+
+func (r *adoptRun) applyPlan(ctx context.Context, moving []*adoption) error {
+	if r.Dir != "" {
+		if err := os.MkdirAll(r.Dir, 0o755); err != nil { //nolint:gosec // manifests are public
+			return fmt.Errorf("create the directory for the manifests: %w", err)
+		}
+	}
+
+	meter := &progress{out: r.Progress, total: len(moving)}
+	return forEach(ctx, moving, func(a *adoption) {
+		err := r.adopt(ctx, a)
+		if err != nil {
+			a.stop(err)
+		}
+		meter.finish(fullName(a.secret), "adopted", err)
+	})
+}
+
+// adopt moves one Secret. It never deletes the VaultSecret, because Kubernetes would then delete a Secret that it owns.
+func (r *adoptRun) adopt(ctx context.Context, a *adoption) error {
+	if r.cluster.isUnserved(a.secret.Namespace) {
+		return errNoResponse
+	}
+
+	if !a.isStored {
+		if err := r.store.create(ctx, a.secret); err != nil {
+			return err
+		}
+	}
+
+	if !a.isHandedOver {
+		if err := r.trySync(ctx, a); err != nil {
+			return err
+		}
+		if err := r.ensureResource(ctx, a); err != nil {
+			return err
+		}
+	}
+
+	if err := retryConflicts(func() error { return r.handOver(ctx, a) }); err != nil {
+		return err
+	}
+	if err := r.confirm(ctx, a); err != nil {
+		return fmt.Errorf("its VaultSecret owns it now, but %w", err)
+	}
+
+	if r.Dir == "" || a.oldManifest == "" {
+		return nil
+	}
+	file, err := manifestIn(r.Dir, a.secret, a.spec)
+	if err != nil {
+		return err
+	}
+	return file.write()
+}
+
+// trySync has the operator sync the source into a scratch Secret, and compares the bytes. Only that proves that the operator can log in,
+// reads the same server, and is recent enough to decode binary values.
+func (r *adoptRun) trySync(ctx context.Context, a *adoption) error {
+	namespace := a.secret.Namespace
+	resources := r.cluster.in(vaultSecrets, namespace)
+
+	// A repeated run finds the VaultSecret by its name. The Secret's name is new, because Kubernetes deletes the last one only later.
+	spec := a.spec
+	spec.Target = v1beta1.VaultSecretTarget{Name: checkPrefix + strings.ToLower(rand.Text())}
+	check, err := newVaultSecret(namespace, checkPrefix+shortHash(a.secret.Name), spec)
+	if err != nil {
+		return err
+	}
+
+	remove := func() error {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.Timeout)
+		defer cancel()
+		return ignoreNotFound(resources.Delete(ctx, check.GetName(), metav1.DeleteOptions{}))
+	}
+	if err := remove(); err != nil {
+		return err
+	}
+	if _, err := resources.Create(ctx, check, metav1.CreateOptions{FieldManager: resourceManager}); err != nil {
+		return errors.Join(fmt.Errorf("create a VaultSecret: %w", err), remove())
+	}
+	return errors.Join(r.compareTrial(ctx, a, check, spec.Target.Name), remove())
+}
+
+func (r *adoptRun) compareTrial(ctx context.Context, a *adoption, check metav1.Object, target string) error {
+	status, err := r.cluster.awaitStatus(ctx, vaultSecrets, check, r.Timeout, syncStatus.isKnown)
+	if err != nil {
+		return err
+	}
+	if !status.isValid() {
+		return fmt.Errorf("the operator cannot sync it: %s: %s", status.reason, strings.ReplaceAll(status.message, target, a.secret.Name))
+	}
+
+	rendered, err := r.cluster.secret(ctx, a.secret.Namespace, target)
+	if err != nil {
+		return err
+	}
+	if keys := differingKeys(a.secret.Data, rendered.Data, bytes.Equal); len(keys) > 0 {
+		return fmt.Errorf("the operator would change %q: check that it reads %s, and upgrade it if these values are binary", keys, r.store.client.Address())
+	}
+	return nil
+}
+
+func ignoreNotFound(err error) error {
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+// ensureResource creates the VaultSecret, or updates the one that an interrupted run left.
+func (r *adoptRun) ensureResource(ctx context.Context, a *adoption) error {
+	if a.resource != nil && equality.Semantic.DeepEqual(a.resource.Spec, a.spec) {
+		return nil
+	}
+
+	wanted, err := newVaultSecret(a.secret.Namespace, a.secret.Name, a.spec)
+	if err != nil {
+		return err
+	}
+	wanted.SetAnnotations(map[string]string{adoptedFrom: a.oldManifest})
+
+	resources := r.cluster.in(vaultSecrets, a.secret.Namespace)
+	if a.resource == nil {
+		wanted, err = resources.Create(ctx, wanted, metav1.CreateOptions{FieldManager: resourceManager})
+	} else {
+		wanted.SetResourceVersion(a.resource.ResourceVersion)
+		wanted, err = resources.Update(ctx, wanted, metav1.UpdateOptions{FieldManager: resourceManager})
+	}
+	if err != nil {
+		return fmt.Errorf("write its VaultSecret: %w", err)
+	}
+
+	a.resource, err = decode[v1beta1.VaultSecret](wanted)
+	return err
+}
+
+// handOver makes the VaultSecret the Secret's only owner, if the Secret is still as planned.
+func (r *adoptRun) handOver(ctx context.Context, a *adoption) error {
+	live, err := r.cluster.secret(ctx, a.secret.Namespace, a.secret.Name)
+	if err != nil {
+		return err
+	}
+
+	hasNewOwner := !reflect.DeepEqual(a.secret.OwnerReferences, live.OwnerReferences) && !metav1.IsControlledBy(live, a.resource)
+	if hasNewOwner || !isSameSecret(a.secret, live) {
+		return errors.New("it changed during the run: repeat the command")
+	}
+
+	if a.isHandedOver {
+		if marks := formerMarksIn(live.Annotations); len(marks) > 0 {
+			_, err = r.cluster.patchMetadata(ctx, secrets, live, guardManager, metadataPatch{Annotations: marks})
+		}
+		return err
+	}
+
+	// The guards need a patch of their own, because the operator removes its manager's fields unless the spec has them.
+	if guards := adoptionGuards(live); len(guards) > 0 {
+		live.ResourceVersion, err = r.cluster.patchMetadata(ctx, secrets, live, guardManager, metadataPatch{Annotations: guards})
+		if err != nil {
+			return err
+		}
+	}
+
+	owner := metav1.NewControllerRef(a.resource, v1beta1.GroupVersion().WithKind("VaultSecret"))
+	patch := metadataPatch{
+		Owners:      &[]metav1.OwnerReference{*owner},
+		Labels:      formerMarksIn(live.Labels),
+		Annotations: formerMarksIn(live.Annotations),
+	}
+	patch.Labels[managedByLabel] = new(operatorManager) // the operator watches only Secrets with this label
+
+	// Under the operator's name, so that it can remove the owner reference again for deletionPolicy Retain.
+	_, err = r.cluster.patchMetadata(ctx, secrets, live, operatorManager, patch)
+	return err
+}
+
+func isSameSecret(a, b *corev1.Secret) bool {
+	return a.UID == b.UID && len(differingKeys(a.Data, b.Data, bytes.Equal)) == 0
+}
+
+// confirm waits for the first sync, and checks that it changed nothing. Until then, the status is TargetConflict.
+func (r *adoptRun) confirm(ctx context.Context, a *adoption) error {
+	status, err := r.cluster.awaitStatus(ctx, vaultSecrets, a.resource, r.Timeout, syncStatus.isValid)
+	if err != nil {
+		return err
+	}
+	if !status.isValid() {
+		return fmt.Errorf("its status is %s: %s", status.reason, status.message)
+	}
+
+	live, err := r.cluster.secret(ctx, a.secret.Namespace, a.secret.Name)
+	if err != nil {
+		return err
+	}
+	if !isSameSecret(a.secret, live) {
+		return errors.New("it has changed since: check who wrote to it, or to its source")
+	}
+	return nil
+}

@@ -1,0 +1,102 @@
+package handover
+
+import (
+	"encoding/base64"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+)
+
+const (
+	// These two are those of package target, which would link controller-runtime.
+	managedByLabel  = "app.kubernetes.io/managed-by"
+	operatorManager = "strongroom-operator"
+
+	// guardManager owns the annotations that must outlast the operator's writes. Flux removes the fields of any manager named kubectl*.
+	guardManager = "strongroom-adopt"
+	// resourceManager creates VaultSecrets. Because of its name, Flux takes over all its fields when the manifest arrives.
+	resourceManager = "kubectl-strongroom"
+
+	// adoptedFrom is on a VaultSecret, and names the old manifest for a repeated run.
+	adoptedFrom = v1beta1.Group + "/adopted-from"
+
+	// minTellingValue is the length from which a value is unlikely to appear elsewhere by chance.
+	minTellingValue = 6
+)
+
+// formerOwnerMarks are prefixes of the labels and annotations that the handover removes. They hold a copy of the values, or let a former
+// owner write or delete the Secret.
+var formerOwnerMarks = []string{
+	corev1.LastAppliedConfigAnnotation,
+	"applyset.kubernetes.io/",
+	"kapp.k14s.io/",
+	"objectset.rio.cattle.io/", // K3s, for its directory of manifests
+	"reconcile.external-secrets.io/",
+	"sealedsecrets.bitnami.com/",
+}
+
+// toolMarks are prefixes of the labels and annotations that stay on the Secret, but say nothing about it that belongs in a manifest.
+var toolMarks = []string{
+	managedByLabel,
+	v1beta1.Group + "/",
+	"argocd.argoproj.io/",
+	"helm.sh/",
+	"helm.toolkit.fluxcd.io/",
+	"kustomize.toolkit.fluxcd.io/",
+	"meta.helm.sh/",
+}
+
+func hasAnyPrefix(text string, prefixes []string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
+}
+
+// formerMarksIn returns a patch that removes the former owner's marks from labels or annotations.
+func formerMarksIn(all map[string]string) map[string]*string {
+	patch := map[string]*string{}
+	for key := range all {
+		if hasAnyPrefix(key, formerOwnerMarks) {
+			patch[key] = nil
+		}
+	}
+	return patch
+}
+
+// keptMetadata returns the labels and annotations for a Secret's manifest, and the annotations that it omits because they contain a value.
+func keptMetadata(secret *corev1.Secret) (kept v1beta1.SecretTemplateMetadata, omitted []string) {
+	kept = v1beta1.SecretTemplateMetadata{Labels: withoutMarks(secret.Labels), Annotations: withoutMarks(secret.Annotations)}
+	for _, key := range slices.Sorted(maps.Keys(kept.Annotations)) {
+		if containsValue(kept.Annotations[key], secret.Data) {
+			delete(kept.Annotations, key)
+			omitted = append(omitted, key)
+		}
+	}
+	return kept, omitted
+}
+
+func withoutMarks(all map[string]string) map[string]string {
+	kept := maps.Clone(all)
+	maps.DeleteFunc(kept, func(key, _ string) bool { return hasAnyPrefix(key, formerOwnerMarks) || hasAnyPrefix(key, toolMarks) })
+	return kept
+}
+
+// containsValue reports whether an annotation has one of the values, as it is or in base64. A copy of the whole manifest counts even if
+// it is out of date, because it then has earlier values.
+func containsValue(annotation string, data map[string][]byte) bool {
+	if strings.Contains(annotation, `"data":`) || strings.Contains(annotation, `"stringData":`) {
+		return true
+	}
+
+	for _, value := range data {
+		if len(value) < minTellingValue || len(value) > len(annotation) {
+			continue
+		}
+		if strings.Contains(annotation, string(value)) || strings.Contains(annotation, base64.RawStdEncoding.EncodeToString(value)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,3 @@
+// Package handover_test runs `kubectl strongroom adopt` and `release` as processes, with a real control plane, server and operator.
+// With the tag release, the External Secrets and Sealed Secrets controllers are real too.
+package handover_test

@@ -1,0 +1,186 @@
+package handover_test
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+func testOperatorCannotSync(t *testing.T, w *world) {
+	namespace := w.namespace(t, "cannot-sync")
+	secret := w.create(t, newSecret(namespace, "db"))
+	check(t, w.Write(t.Context(), "sys/mounts/other", map[string]any{"type": "kv-v2"}))
+	check(t, w.Write(t.Context(), "sys/mounts/first", map[string]any{"type": "kv"}))
+
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-auth-ref", "nobody"), "cannot-sync/db", "AuthNotFound")
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-mount", "other"), "cannot-sync/db", "PermissionDenied")
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-mount", "first"), "not a KV version 2 mount")
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "missing"), `"missing" not found`)
+
+	w.wantUntouched(t, secret)
+	if left := w.resources(t, namespace); len(left) > 0 {
+		t.Errorf("VaultSecret %s is left", left[0].Name)
+	}
+}
+
+// testGitOps checks the marks that keep Argo CD and Flux from pruning, through the operator's later writes.
+func testGitOps(t *testing.T, w *world) {
+	namespace, dir := w.namespace(t, "gitops"), t.TempDir()
+	const manifest = "{apiVersion: v1, kind: Secret, stringData: {password: " + canary + "}, metadata: "
+	const argo = manifest + `{name: argo, annotations: {argocd.argoproj.io/tracking-id: "shop:/Secret:gitops/argo", copy: "was ` + canary + `"}}}`
+	applyAsArgo := func() { w.kubectl(t, argo, "apply", "-n", namespace, "--field-manager=argocd-controller", "-f", "-") }
+	applyAsArgo()
+	w.apply(t, "kustomize-controller", namespace,
+		manifest+"{name: flux, labels: {kustomize.toolkit.fluxcd.io/name: apps, kustomize.toolkit.fluxcd.io/namespace: flux-system}}}")
+
+	output := w.run(t, 0, "adopt", "-n", namespace, "-apply", "-o", dir)
+	wantLine(t, output, "Secret gitops/argo (Argo CD Application shop)")
+	wantLine(t, output, "Secret gitops/flux (Flux Kustomization flux-system/apps)")
+	wantLine(t, section(output, "Warnings"), "gitops/argo", "annotation copy")
+
+	manifests := readManifests(t, dir)
+	if strings.Contains(manifests, "argoproj") || strings.Contains(manifests, "fluxcd") {
+		t.Errorf("the manifests have tracking marks:\n%s", manifests)
+	}
+
+	// Argo CD syncs once more before the commit, which then also sets Retain.
+	applyAsArgo()
+	w.apply(t, "kustomize-controller", "", strings.ReplaceAll(manifests, "  target:\n", "  target:\n    deletionPolicy: Retain\n"))
+	hasNoOwner := func(secret *corev1.Secret) bool { return len(secret.OwnerReferences) == 0 }
+	w.awaitSecret(t, namespace, "argo", hasNoOwner)
+	w.awaitSecret(t, namespace, "flux", hasNoOwner)
+
+	w.run(t, 0, "adopt", "-n", namespace, "-apply")
+	w.wantAnnotations(t, namespace, "argo", map[string]string{
+		corev1.LastAppliedConfigAnnotation:   "",
+		"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
+		"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+	})
+	w.wantAnnotations(t, namespace, "flux", map[string]string{"kustomize.toolkit.fluxcd.io/reconcile": "disabled"})
+
+	w.run(t, 0, "release", "-n", namespace, "-apply")
+	w.wantAnnotations(t, namespace, "argo", map[string]string{"argocd.argoproj.io/sync-options": "Prune=false,Delete=false"})
+	w.wantAnnotations(t, namespace, "flux", map[string]string{"kustomize.toolkit.fluxcd.io/reconcile": "", "kustomize.toolkit.fluxcd.io/prune": "disabled"})
+
+	wantLine(t, w.run(t, 0, "adopt", "-n", namespace, "-apply"), "2 of 2")
+}
+
+func (w *world) wantAnnotations(t *testing.T, namespace, name string, want map[string]string) {
+	t.Helper()
+	got := w.secret(t, namespace, name).Annotations
+	for key, value := range want {
+		if got[key] != value {
+			t.Errorf("%s has %s=%q, want %q", name, key, got[key], value)
+		}
+	}
+}
+
+// testReleaseOthers releases resources that adopt did not create.
+func testReleaseOthers(t *testing.T, w *world) {
+	namespace, receiver := w.namespace(t, "others"), w.namespace(t, "receiver")
+	w.kubectl(t, "", "annotate", "namespace", receiver, "secrets.hashicorp.com/accept-from="+namespace)
+	check(t, w.Put(t.Context(), "apps/others/db", map[string]any{"password": canary}))
+	w.create(t, newSecret(namespace, "filled"))
+	foreign := w.create(t, newSecret(namespace, "foreign"))
+
+	const source = "source: {kv: {path: secret/apps/others/db}}, "
+	const static = "{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultStaticSecret, spec: {mount: secret, type: kv-v2, path: apps/others/db, "
+	w.apply(t, "test", namespace, strings.Join([]string{
+		vaultSecret("copied", source+"target: {name: copied, overwrite: true, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: receiver}}}"),
+		vaultSecret("config", source+"target: {name: config, kind: ConfigMap}"),
+		static + "destination: {name: static, create: true}}, metadata: {name: static}}",
+		static + "destination: {name: filled}}, metadata: {name: filled}}",
+	}, "\n---\n"))
+	w.apply(t, "argocd-controller", namespace, vaultSecret("restored", source+"target: {name: restored, overwrite: true}"))
+	w.kubectl(t, "", "wait", "-n", namespace, "--for=condition=Ready", "vaultsecrets,vaultstaticsecrets", "--all")
+
+	w.apply(t, "test", namespace, vaultSecret("conflict", source+"target: {name: foreign}"))
+	w.apply(t, "test", namespace, "{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultDynamicSecret, metadata: {name: user}, "+
+		"spec: {mount: db, path: creds/app, destination: {name: user, create: true}}}")
+	witness, copies := w.newWitness(t, namespace), w.newWitness(t, receiver)
+
+	wantLine(t, w.run(t, 1, "release", "-n", namespace, "missing"), `"missing"`)
+	output := w.run(t, 1, "release", "-n", namespace, "-apply")
+	wantLine(t, output, "5 of 6")
+	wantLine(t, section(output, "Skipped"), "VaultDynamicSecret others/user", "expire")
+	wantLine(t, section(output, "Stopped"), "VaultSecret others/restored", "Argo CD", "Retain")
+
+	if left := w.kubectl(t, "", "get", "vault", "-n", namespace, "-o", "name"); strings.Count(left, "\n") != 2 {
+		t.Errorf("these resources are left:\n%s", left)
+	}
+	config := &corev1.ConfigMap{}
+	check(t, w.Kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "config"}, config))
+	for _, target := range []client.Object{
+		config, w.secret(t, namespace, "copied"), w.secret(t, receiver, "copied"), w.secret(t, namespace, "static"), w.secret(t, namespace, "filled"),
+	} {
+		if marks := len(target.GetOwnerReferences()) + len(target.GetLabels()) + len(target.GetAnnotations()); marks > 0 {
+			t.Errorf("%s is not free: %v %v %v", target.GetName(), target.GetOwnerReferences(), target.GetLabels(), target.GetAnnotations())
+		}
+	}
+
+	w.wantUntouched(t, foreign)
+	witness.wantNoChange(t, namespace)
+	copies.wantNoChange(t, receiver)
+}
+
+func testBase64Keys(t *testing.T, w *world) {
+	namespace := w.namespace(t, "binary")
+	put := func(value any) {
+		check(t, w.Put(t.Context(), "apps/binary/db", map[string]any{"key": value, "text": "/u0="}))
+	}
+	put("/u3+\n7Q==\n") // as base64(1) wraps it
+
+	const kv = "kv: {path: secret/apps/binary/db}"
+	w.apply(t, "test", namespace, strings.Join([]string{
+		vaultSecret("field", "source: {"+kv+", base64Keys: [key, absent]}, target: {name: field}"),
+		vaultSecret("parts", "sources: [{"+kv+", base64Keys: [key], includes: [key], rewrite: [{pattern: key, replacement: bytes}]}, {"+kv+"}], target: {name: parts}"),
+		vaultSecret("template", "source: {"+kv+"}, target: {name: template, template: {stringData: {key: '{{ .key | b64dec }}', text: '{{ .text }}'}}}"),
+	}, "\n---\n"))
+
+	reader := *w
+	reader.token = w.Root.Token()
+	for name, want := range map[string]map[string][]byte{
+		"field":    {"key": binary(4), "text": []byte("/u0=")},
+		"parts":    {"bytes": binary(4), "key": []byte("/u3+\n7Q==\n"), "text": []byte("/u0=")},
+		"template": {"key": binary(4), "text": []byte("/u0=")},
+	} {
+		w.awaitSecret(t, namespace, name, func(secret *corev1.Secret) bool { return sameData(secret.Data, want) })
+		reader.run(t, 0, "diff", name, "-n", namespace)
+	}
+
+	// A template that only copies its key is still compared.
+	w.kubectl(t, "", "annotate", "vaultsecret/template", "-n", namespace, "secrets.hashicorp.com/dry-run=true")
+	w.run(t, 1, "sync", "template", "-n", namespace)
+	check(t, w.Put(t.Context(), "apps/binary/db", map[string]any{"key": "/u3+7Q==", "text": "changed"}))
+	wantLine(t, reader.run(t, 1, "diff", "template", "-n", namespace), "text", "differs")
+
+	for _, value := range []any{canary + " is not base64", 1234} {
+		put(value)
+		wantLine(t, w.run(t, 1, "sync", "field", "-n", namespace), "TemplateError", `"key"`, "not base64")
+		if got := w.secret(t, namespace, "field").Data["key"]; string(got) != string(binary(4)) {
+			t.Errorf("the Secret lost its last good value: %q", got)
+		}
+	}
+}
+
+// testWithoutOperator stops the operator, so it must run last.
+func testWithoutOperator(t *testing.T, w *world) {
+	namespace := w.namespace(t, "uninstalled")
+	adopted := w.create(t, newSecret(namespace, "adopted"))
+	w.run(t, 0, "adopt", "-n", namespace, "-apply")
+	w.kubectl(t, "", "patch", "vaultsecret/adopted", "-n", namespace, "--type=merge", "-p", `{"metadata": {"finalizers": ["secrets.hashicorp.com/finalizer"]}}`)
+	check(t, w.Operator.Stop())
+
+	late, witness := w.create(t, newSecret(namespace, "late")), w.newWitness(t, namespace)
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-timeout=1s", "late"), "uninstalled/late", "operator does not respond")
+	w.wantUntouched(t, late)
+
+	leaving := *w
+	leaving.address = ""
+	wantLine(t, leaving.run(t, 1, "adopt", "-n", namespace), "VAULT_ADDR")
+	wantLine(t, leaving.run(t, 0, "release", "-n", namespace, "-apply", "-timeout=3s"), "1 of 1")
+	wantReleased(t, w, []*corev1.Secret{adopted})
+	witness.wantNoChange(t, namespace)
+}
