@@ -10,18 +10,34 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// external makes a VaultSecret of an ExternalSecret.
+// external converts an ExternalSecret that reads Vault. The values of any other must move to the server first.
 func (m *migration) external(each object) {
 	namespace, name := text(each, "metadata", "namespace"), text(each, "metadata", "name")
 	spec, _, _ := unstructured.NestedMap(each, "spec")
-	comments := []string{
-		"ExternalSecret " + name + ". Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret " + name + in(namespace) + " --cascade=orphan",
-	}
-	comments = append(comments, lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")...)
-	ours := object{}
 	ref, _, _ := unstructured.NestedMap(spec, "secretStoreRef")
 	store, reference := m.referred(ref, namespace)
-	ours["vaultAuthRef"] = reference
+
+	adoptCommand := "  " + m.adoptCommand(namespace, cmp.Or(text(spec, "target", "name"), name))
+	if m.isOtherProvider(ref, namespace) || hasOtherSources(spec) {
+		m.print(nil, "ExternalSecret "+name+" was skipped: it does not read all its values from one Vault store. Keep it, and move them:", adoptCommand)
+		return
+	}
+
+	comments := []string{
+		"ExternalSecret " + name + ". Apply this manifest, and compare its source with the Secret:",
+		"  kubectl strongroom diff" + targetArguments(namespace, name),
+		"If nothing differs, delete the ExternalSecret but keep its Secret:",
+		"  kubectl delete externalsecret" + targetArguments(namespace, name) + " --cascade=orphan",
+	}
+	if store == nil {
+		comments = []string{
+			"ExternalSecret " + name + ". CHECK its store, which is not among the inputs: this manifest works only if the provider is vault.",
+			"For any other provider, keep the ExternalSecret, and move its values:", adoptCommand,
+		}
+	}
+	comments = append(comments, lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")...)
+
+	ours := object{"vaultAuthRef": reference}
 	switch interval := text(spec, "refreshInterval"); {
 	case strings.TrimRight(interval, "0hms") == "" && interval != "":
 		comments = append(comments, "NOT CARRIED OVER: refreshInterval "+interval+": a VaultSecret always keeps its Secret in sync")
@@ -37,15 +53,31 @@ func (m *migration) external(each object) {
 	if len(parts) > 16 {
 		comments = append(comments, "CHECK spec.sources: a VaultSecret can have at most 16 sources; split this resource into several VaultSecrets")
 	}
-	m.print(made("VaultSecret", namespace, name, ours), comments...)
+
+	// Nothing else keeps the operator from taking an unowned Secret before the comparison.
+	manifest := made("VaultSecret", namespace, name, ours)
+	if policy := text(spec, "target", "creationPolicy"); policy != "" && policy != "Owner" {
+		manifest["metadata"].(object)["annotations"] = object{dryRun: "true"}
+		comments = append(comments, "CHECK the annotation "+dryRun+": remove it once the ExternalSecret is gone, to start the sync")
+	}
+	m.print(manifest, comments...)
 }
 
-// in is kubectl's option for a namespace.
-func in(namespace string) string {
-	if namespace == "" {
-		return ""
-	}
-	return " -n " + namespace
+// isOtherProvider reports whether a store is among the inputs, and is not a Vault server.
+func (m *migration) isOtherProvider(ref object, namespace string) bool {
+	store := m.stores[storeName(text(ref, "kind"), namespace, text(ref, "name"))]
+	_, isVault, _ := unstructured.NestedMap(store, "spec", "provider", "vault")
+	return store != nil && !isVault
+}
+
+// hasOtherSources reports whether some values of an ExternalSecret come from another store, or from a generator.
+func hasOtherSources(spec object) bool {
+	data, _, _ := unstructured.NestedSlice(spec, "data")
+	dataFrom, _, _ := unstructured.NestedSlice(spec, "dataFrom")
+	return slices.ContainsFunc(slices.Concat(data, dataFrom), func(item any) bool {
+		entry, _ := item.(object)
+		return entry["sourceRef"] != nil
+	})
 }
 
 // referred finds a store, and how a resource refers to the VaultAuth that it becomes.
@@ -85,7 +117,6 @@ func (m *migration) parts(spec, store object) ([]any, []string) {
 	for _, item := range data {
 		entry, _ := item.(object)
 		remote, _, _ := unstructured.NestedMap(entry, "remoteRef")
-		comments = append(comments, odd(entry, remote)...)
 		path, more := full(store, text(remote, "key"))
 		comments = append(comments, more...)
 		property, as := text(remote, "property"), text(entry, "secretKey")
@@ -100,6 +131,12 @@ func (m *migration) parts(spec, store object) ([]any, []string) {
 			parts = append(parts, group)
 		}
 		choose(group, property, as)
+		if text(remote, "decodingStrategy") == "Base64" {
+			keys, _ := group["base64Keys"].([]any)
+			group["base64Keys"] = append(keys, property)
+			delete(remote, "decodingStrategy")
+		}
+		comments = append(comments, odd(entry, remote)...)
 	}
 	for _, each := range parts {
 		if part := each.(object); len(part["rewrite"].([]any)) == 0 {
@@ -149,7 +186,7 @@ func odd(entry, remote object) []string {
 		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version", version, where))
 	}
 	if strategy := text(remote, "decodingStrategy"); strategy != "" && strategy != "None" {
-		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s; to decode the value, use the template '{{ .KEY | b64dec }}'", strategy, where))
+		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s; list the keys to decode in base64Keys", strategy, where))
 	}
 	if strategy := text(remote, "metadataPolicy"); strategy == "Fetch" {
 		comments = append(comments, "NOT CARRIED OVER: metadataPolicy: Fetch for the remote key "+where)
@@ -249,6 +286,11 @@ func (m *migration) push(each object) {
 	data, _, _ := unstructured.NestedSlice(spec, "data")
 	for i, ref := range refs {
 		ref, _ := ref.(object)
+		if m.isOtherProvider(ref, namespace) {
+			m.print(nil, "PushSecret "+name+" was skipped for the store "+text(ref, "name")+": its provider is not vault")
+			continue
+		}
+
 		store, reference := m.referred(ref, namespace)
 		byPath := make(object)
 		for _, item := range data {

@@ -177,56 +177,34 @@ func (c *call) installed(ctx context.Context) ([]object, error) {
 	return all, nil
 }
 
-// sealed makes a VaultSecret of a SealedSecret. What is sealed only the cluster that it was sealed for can open, so the
-// values go to the server by a command.
+// sealed prints no manifest: only the live Secret has the values, and shows which are binary.
 func (m *migration) sealed(each object) {
 	namespace, name := text(each, "metadata", "namespace"), text(each, "metadata", "name")
-	template, _, _ := unstructured.NestedMap(each, "spec", "template")
-	path := fmt.Sprintf("%s/%s/%s", m.mount, named(namespace, "NAMESPACE"), name)
-	target := object{"name": name, "overwrite": true}
-	shape := object{}
-	if kind := text(template, "type"); kind != "" && kind != "Opaque" {
-		shape["type"] = kind
-	}
-	metadata := object{}
-	for _, field := range []string{"labels", "annotations"} {
-		kept := object{}
-		some, _, _ := unstructured.NestedStringMap(template, "metadata", field)
-		for key, value := range some {
-			if !strings.Contains(key, "sealedsecrets.bitnami.com/") {
-				kept[key] = value
-			}
-		}
-		if len(kept) > 0 {
-			metadata[field] = kept
-		}
-	}
-	if len(metadata) > 0 {
-		shape["metadata"] = metadata
-	}
-	if len(shape) > 0 {
-		target["template"] = shape
-	}
-	option := in(namespace)
-	comments := []string{
-		"SealedSecret " + name + ". Only the Kubernetes cluster can decrypt a SealedSecret, so first copy the decrypted values to the server:",
-		fmt.Sprintf("  kubectl get secret %s%s -o json | jq '.data | map_values(@base64d)' | vault kv put %s -", name, option, path),
-		"(if a value is binary, write it separately as base64, and decode it with a template: {{ .KEY | b64dec }})",
-		"Check that the server has every value. Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret " + name + option + " --cascade=orphan",
-	}
-	if data, _, _ := unstructured.NestedStringMap(template, "data"); len(data) > 0 {
-		shape["stringData"] = data
-		target["template"] = shape
-		comments = append(comments, "CHECK spec.target.template: a VaultSecret that has templates writes only the templates' keys to the Secret")
-	}
-	m.print(made("VaultSecret", namespace, name, object{"vaultAuthRef": "default", "source": object{"kv": object{"path": path}}, "target": target}), comments...)
+	m.print(nil, "SealedSecret "+name+" was skipped: its values are not on the server. To move them:", "  "+m.adoptCommand(namespace, name))
 }
 
-func named(name, otherwise string) string {
-	if name == "" {
-		return otherwise
+// adoptCommand returns the command that plans to adopt a Secret.
+func (m *migration) adoptCommand(namespace, secret string) string {
+	command := "kubectl strongroom adopt"
+	if m.mount != "secret" {
+		command += " -mount '" + strings.ReplaceAll(m.mount, "'", `'\''`) + "'"
 	}
-	return name
+	return command + targetArguments(namespace, secret)
+}
+
+// targetArguments names an object for kubectl. A manifest can have any text as a name, so an invalid one becomes a placeholder.
+func targetArguments(namespace, name string) string {
+	if isInvalidName(name) {
+		name = "NAME"
+	}
+	if namespace == "" {
+		return " " + name
+	}
+
+	if isInvalidName(namespace) {
+		namespace = "NAMESPACE"
+	}
+	return " " + name + " -n " + namespace
 }
 
 // lost are the fields of a spec that are not carried over.

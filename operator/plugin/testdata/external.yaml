@@ -65,12 +65,20 @@ spec:
   target: {creationPolicy: Merge, deletionPolicy: Delete}
   dataFrom: [{extract: {key: a/b}}]
 ---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata: {name: mail, namespace: shop}
+spec:
+  secretStoreRef: {name: cloud}
+  target: {name: smtp}
+  dataFrom: [{extract: {key: mail}}]
+---
 apiVersion: external-secrets.io/v1alpha1
 kind: PushSecret
 metadata: {name: push, namespace: shop}
 spec:
   deletionPolicy: Delete
-  secretStoreRefs: [{name: vault, kind: SecretStore}]
+  secretStoreRefs: [{name: vault, kind: SecretStore}, {name: cloud}]
   selector: {secret: {name: made-here}}
   data:
     - {match: {secretKey: key, remoteRef: {remoteKey: shop/pushed, property: KEY}}}

@@ -61,24 +61,31 @@ spec:
 ---
 # SecretStore cloud was skipped: its provider is not vault
 ---
-# ExternalSecret app. Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret app -n shop --cascade=orphan
+# ExternalSecret app. Apply this manifest, and compare its source with the Secret:
+#   kubectl strongroom diff app -n shop
+# If nothing differs, delete the ExternalSecret but keep its Secret:
+#   kubectl delete externalsecret app -n shop --cascade=orphan
 # CHECK property pass.word of secret/data/shop/db: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'
-# NOT CARRIED OVER: decodingStrategy Base64 of secret/data/shop/db; to decode the value, use the template '{{ .KEY | b64dec }}'
 # NOT CARRIED OVER: key all held the whole secret secret/shop/whole as JSON; to keep this key, define it with the template '{{ toJson .Secrets }}'
 # NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version
 # NOT CARRIED OVER: dataFrom.rewrite.merge
 # CHECK find in secret/shop/keys: a VaultSecret writes each key of each matching secret separately, as PATH_KEY; it does not write one JSON value per secret
 # NOT CARRIED OVER: find.tags
 # CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported functions
+# CHECK the annotation secrets.hashicorp.com/dry-run: remove it once the ExternalSecret is gone, to start the sync
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
+  annotations:
+    secrets.hashicorp.com/dry-run: "true"
   name: app
   namespace: shop
 spec:
   refreshAfter: 5m
   sources:
-  - includes:
+  - base64Keys:
+    - pass.word
+    includes:
     - ^login$
     - ^pass\.word$
     kv:
@@ -117,13 +124,19 @@ spec:
       type: kubernetes.io/basic-auth
   vaultAuthRef: vault
 ---
-# ExternalSecret once. Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret once -n shop --cascade=orphan
+# ExternalSecret once. Apply this manifest, and compare its source with the Secret:
+#   kubectl strongroom diff once -n shop
+# If nothing differs, delete the ExternalSecret but keep its Secret:
+#   kubectl delete externalsecret once -n shop --cascade=orphan
 # NOT CARRIED OVER: refreshInterval 0s: a VaultSecret always keeps its Secret in sync
 # NOT CARRIED OVER: creationPolicy Merge: a VaultSecret always manages every key of its target Secret
 # NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem
+# CHECK the annotation secrets.hashicorp.com/dry-run: remove it once the ExternalSecret is gone, to start the sync
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
+  annotations:
+    secrets.hashicorp.com/dry-run: "true"
   name: once
   namespace: shop
 spec:
@@ -134,6 +147,9 @@ spec:
     name: once
     overwrite: true
   vaultAuthRef: vault-secrets-operator/shared
+---
+# ExternalSecret mail was skipped: it does not read all its values from one Vault store. Keep it, and move them:
+#   kubectl strongroom adopt smtp -n shop
 ---
 # PushSecret push
 apiVersion: secrets.hashicorp.com/v1beta1
@@ -170,27 +186,9 @@ spec:
   type: kv-v2
   vaultAuthRef: vault
 ---
-# SealedSecret sealed. Only the Kubernetes cluster can decrypt a SealedSecret, so first copy the decrypted values to the server:
-#   kubectl get secret sealed -n shop -o json | jq '.data | map_values(@base64d)' | vault kv put secret/shop/sealed -
-# (if a value is binary, write it separately as base64, and decode it with a template: {{ .KEY | b64dec }})
-# Check that the server has every value. Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret sealed -n shop --cascade=orphan
-apiVersion: secrets.hashicorp.com/v1beta1
-kind: VaultSecret
-metadata:
-  name: sealed
-  namespace: shop
-spec:
-  source:
-    kv:
-      path: secret/shop/sealed
-  target:
-    name: sealed
-    overwrite: true
-    template:
-      metadata:
-        labels:
-          app: shop
-      type: kubernetes.io/dockerconfigjson
-  vaultAuthRef: default
+# PushSecret push was skipped for the store cloud: its provider is not vault
+---
+# SealedSecret sealed was skipped: its values are not on the server. To move them:
+#   kubectl strongroom adopt sealed -n shop
 ---
 # ConfigMap other was skipped: migrate converts only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret
