@@ -63,7 +63,7 @@ func testMigrate(t *testing.T, w *world) {
 	}
 	want := slices.DeleteFunc(strings.Split(string(golden), "---\n"), func(part string) bool { return strings.Contains(part, "ConfigMap other was skipped") })
 	code, ours, errs := migrate("-n", namespace)
-	got := strings.Split(ours, "---\n")
+	got := strings.Split(strings.ReplaceAll(ours, " --kubeconfig '"+kubeconfig+"'", ""), "---\n")
 	slices.Sort(want)
 	slices.Sort(got)
 	if code != 0 || errs != "" || !slices.Equal(got, want) {

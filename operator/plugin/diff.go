@@ -67,7 +67,7 @@ func diff(ctx context.Context, c *call) error {
 }
 
 // reader is a client with the caller's own token where the environment has one (VAULT_TOKEN, with VAULT_ADDR or --address,
-// and VAULT_CACERT), else a login as the resource.
+// and VAULT_CACERT), else a login as the resource, else the caller's saved login.
 func (c *call) reader(ctx context.Context, object *unstructured.Unstructured) (*vault.Client, func(), error) {
 	at, err := c.account(ctx, object)
 	if err != nil {
@@ -86,10 +86,27 @@ func (c *call) reader(ctx context.Context, object *unstructured.Unstructured) (*
 		return client, func() {}, nil
 	}
 	client, _, err := c.enter(ctx, at, object.GetNamespace())
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w; to read the source with your own token instead, set VAULT_TOKEN and VAULT_ADDR", err)
+	if err == nil {
+		return client, func() { leave(ctx, client) }, nil
 	}
-	return client, func() { leave(ctx, client) }, nil
+
+	if saved := c.savedLogin(at); saved != nil {
+		return saved, func() {}, nil
+	}
+	return nil, nil, fmt.Errorf("%w; to read the source with your own token instead, set VAULT_TOKEN and VAULT_ADDR", err)
+}
+
+// savedLogin returns a client with the login of `vault login`, or nil. That token goes only to its own server, never to --address.
+func (c *call) savedLogin(at *account) *vault.Client {
+	if c.Login == nil || c.address != "" {
+		return nil
+	}
+
+	client, err := c.Login()
+	if err != nil || client.Token() == "" {
+		return nil
+	}
+	return client.WithNamespace(at.serverNamespace)
 }
 
 // ownToken is the caller's token, and makes at the server that the caller names for it; "" without both. To an address
@@ -256,23 +273,31 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		ours, inSource := source[name]
 		theirs, inSecret := held[name]
-		isOnlyOnOneSide := !inSource || !inSecret
-		mayBeRendered := slices.Contains(templates, name) && !isPlainCopy(object, name)
+		isEqual := inSource && inSecret && hmac.Equal(ours, theirs)
+		isTemplate := slices.Contains(templates, name)
+		isRendered := isTemplate && !isEqual && !isPlainCopy(object, name)
+		isUnused := len(templates) > 0 && !isTemplate
+		isDropped := isUnused && inSecret && object.GetKind() == "VaultSecret" // with templates, it writes no other key
+		isInput := isUnused && inSource != inSecret
 
-		word := "same"
+		word, isDifferent := "same", true
 		switch {
+		case isDropped:
+			word = "only in the Secret: no template has it"
 		case name == "_raw" && !inSource:
-			word = "the server's full response"
-		case len(templates) > 0 && isOnlyOnOneSide, mayBeRendered && !hmac.Equal(ours, theirs):
-			word = "by template"
+			word, isDifferent = "the server's full response", false
+		case isRendered, isInput:
+			word, isDifferent = "by template, not compared", false
 		case !inSource:
 			word = "only in the Secret"
 		case !inSecret:
 			word = "only in the source"
-		case !hmac.Equal(ours, theirs):
+		case !isEqual:
 			word = "differs"
+		default:
+			isDifferent = false
 		}
-		if word == "differs" || word == "only in the Secret" || word == "only in the source" {
+		if isDifferent {
 			differ++
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, hash(ours, inSource), hash(theirs, inSecret), word)

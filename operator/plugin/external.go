@@ -17,25 +17,22 @@ func (m *migration) external(each object) {
 	ref, _, _ := unstructured.NestedMap(spec, "secretStoreRef")
 	store, reference := m.referred(ref, namespace)
 
-	adoptCommand := "  " + m.adoptCommand(namespace, cmp.Or(text(spec, "target", "name"), name))
-	if m.isOtherProvider(ref, namespace) || hasOtherSources(spec) {
-		m.print(nil, "ExternalSecret "+name+" was skipped: it does not read all its values from one Vault store. Keep it, and move them:", adoptCommand)
+	secret := cmp.Or(text(spec, "target", "name"), name)
+	if hasSource(spec, "generatorRef") {
+		m.print(nil, "ExternalSecret "+name+" was skipped: it generates values")
 		return
 	}
 
-	comments := []string{
-		"ExternalSecret " + name + ". Apply this manifest, and compare its source with the Secret:",
-		"  kubectl strongroom diff" + targetArguments(namespace, name),
-		"If nothing differs, delete the ExternalSecret but keep its Secret:",
-		"  kubectl delete externalsecret" + targetArguments(namespace, name) + " --cascade=orphan",
+	parts, partComments := m.parts(spec, store)
+	if len(parts) == 0 || m.isOtherProvider(ref, namespace) || hasSource(spec, "storeRef") {
+		m.print(nil, "ExternalSecret "+name+" was skipped: a VaultSecret cannot read its source. To move its values:", m.adoptCommand(namespace, secret))
+		return
 	}
+
+	comments := lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")
 	if store == nil {
-		comments = []string{
-			"ExternalSecret " + name + ". CHECK its store, which is not among the inputs: this manifest works only if the provider is vault.",
-			"For any other provider, keep the ExternalSecret, and move its values:", adoptCommand,
-		}
+		comments = append(comments, "CHECK the store, which is not among the inputs: this manifest works only if its provider is vault")
 	}
-	comments = append(comments, lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")...)
 
 	ours := object{"vaultAuthRef": reference}
 	switch interval := text(spec, "refreshInterval"); {
@@ -44,14 +41,22 @@ func (m *migration) external(each object) {
 	case interval != "":
 		ours["refreshAfter"] = interval
 	}
-	parts, more := m.parts(spec, store)
 	ours["sources"] = parts
-	comments = append(comments, more...)
+	comments = append(comments, partComments...)
 	target, more := aim(spec, name)
 	ours["target"] = target
 	comments = append(comments, more...)
 	if len(parts) > 16 {
 		comments = append(comments, "CHECK spec.sources: a VaultSecret can have at most 16 sources; split this resource into several VaultSecrets")
+	}
+
+	advice := m.switchAdvice(namespace, name)
+	if isInexact := len(comments) > 0; isInexact {
+		advice = []string{
+			"ExternalSecret " + name + ". This manifest may not produce the same Secret, so check each point below.",
+			"Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:",
+			m.adoptCommand(namespace, secret),
+		}
 	}
 
 	// Nothing else keeps the operator from taking an unowned Secret before the comparison.
@@ -60,7 +65,17 @@ func (m *migration) external(each object) {
 		manifest["metadata"].(object)["annotations"] = object{dryRun: "true"}
 		comments = append(comments, "CHECK the annotation "+dryRun+": remove it once the ExternalSecret is gone, to start the sync")
 	}
-	m.print(manifest, comments...)
+	m.print(manifest, slices.Concat(advice, comments)...)
+}
+
+// switchAdvice says how to replace an ExternalSecret whose manifest has neither templates nor losses, so that diff compares every key.
+func (m *migration) switchAdvice(namespace, name string) []string {
+	return []string{
+		"ExternalSecret " + name + ". Apply this manifest, and compare its source with the Secret:",
+		m.command("strongroom diff", namespace, name),
+		"If nothing differs, delete the ExternalSecret but keep its Secret:",
+		m.command("delete externalsecret", namespace, name) + " --cascade=orphan",
+	}
 }
 
 // isOtherProvider reports whether a store is among the inputs, and is not a Vault server.
@@ -70,13 +85,13 @@ func (m *migration) isOtherProvider(ref object, namespace string) bool {
 	return store != nil && !isVault
 }
 
-// hasOtherSources reports whether some values of an ExternalSecret come from another store, or from a generator.
-func hasOtherSources(spec object) bool {
+// hasSource reports whether some values of an ExternalSecret have a source of their own: a storeRef or a generatorRef.
+func hasSource(spec object, kind string) bool {
 	data, _, _ := unstructured.NestedSlice(spec, "data")
 	dataFrom, _, _ := unstructured.NestedSlice(spec, "dataFrom")
 	return slices.ContainsFunc(slices.Concat(data, dataFrom), func(item any) bool {
 		entry, _ := item.(object)
-		return entry["sourceRef"] != nil
+		return text(entry, "sourceRef", kind, "name") != ""
 	})
 }
 

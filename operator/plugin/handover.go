@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/strongroom/strongroom/operator/plugin/internal/handover"
@@ -61,6 +62,9 @@ func (c *call) prepareHandover(ctx context.Context) (*handover.Cluster, handover
 	return cluster, options, err
 }
 
+// withoutLogs keeps client-go from logging the requests that an interrupt cancels.
+func withoutLogs(ctx context.Context) context.Context { return logr.NewContext(ctx, logr.Discard()) }
+
 func adopt(ctx context.Context, c *call) error {
 	cluster, options, err := c.prepareHandover(ctx)
 	if err != nil {
@@ -76,7 +80,8 @@ func adopt(ctx context.Context, c *call) error {
 		return err
 	}
 
-	return handover.Adopt(ctx, cluster, server, handover.AdoptOptions{Options: options, Mount: c.mount, AuthRef: c.authRef, Dir: c.outputDir})
+	all := handover.AdoptOptions{Options: options, Mount: c.mount, AuthRef: c.authRef, Dir: c.outputDir}
+	return handover.Adopt(withoutLogs(ctx), cluster, server, all)
 }
 
 func release(ctx context.Context, c *call) error {
@@ -84,5 +89,5 @@ func release(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return handover.Release(ctx, cluster, options)
+	return handover.Release(withoutLogs(ctx), cluster, options)
 }

@@ -25,7 +25,13 @@ func migrate(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	m := &migration{mount: strings.Trim(c.mount, "/"), operatorNamespace: c.operatorNamespace, stores: make(map[string]object)}
+	m := &migration{
+		mount:             strings.Trim(c.mount, "/"),
+		operatorNamespace: c.operatorNamespace,
+		kubeconfig:        c.kubeconfig,
+		context:           c.context,
+		stores:            make(map[string]object),
+	}
 	for _, each := range objects {
 		if kind := text(each, "kind"); kind == "SecretStore" || kind == "ClusterSecretStore" {
 			m.stores[storeName(kind, text(each, "metadata", "namespace"), text(each, "metadata", "name"))] = each
@@ -58,6 +64,7 @@ type object = map[string]any
 // migration is what is printed, and what it is made with.
 type migration struct {
 	mount, operatorNamespace string
+	kubeconfig, context      string // for the commands that it suggests
 	stores                   map[string]object
 	out                      bytes.Buffer
 }
@@ -180,32 +187,44 @@ func (c *call) installed(ctx context.Context) ([]object, error) {
 // sealed prints no manifest: only the live Secret has the values, and shows which are binary.
 func (m *migration) sealed(each object) {
 	namespace, name := text(each, "metadata", "namespace"), text(each, "metadata", "name")
-	m.print(nil, "SealedSecret "+name+" was skipped: its values are not on the server. To move them:", "  "+m.adoptCommand(namespace, name))
+	m.print(nil, "SealedSecret "+name+" was skipped: its values are not on the server. To move them:", m.adoptCommand(namespace, name))
 }
 
 // adoptCommand returns the command that plans to adopt a Secret.
 func (m *migration) adoptCommand(namespace, secret string) string {
-	command := "kubectl strongroom adopt"
+	command := m.command("strongroom adopt", namespace, secret)
 	if m.mount != "secret" {
-		command += " -mount '" + strings.ReplaceAll(m.mount, "'", `'\''`) + "'"
+		command += " -mount " + shellQuote(m.mount)
 	}
-	return command + targetArguments(namespace, secret)
+	return command
 }
 
-// targetArguments names an object for kubectl. A manifest can have any text as a name, so an invalid one becomes a placeholder.
-func targetArguments(namespace, name string) string {
+// command returns an indented kubectl command for an object in the same cluster. A manifest can have any text as a name, so an invalid
+// one becomes a placeholder.
+func (m *migration) command(verb, namespace, name string) string {
 	if isInvalidName(name) {
 		name = "NAME"
 	}
-	if namespace == "" {
-		return " " + name
+
+	command := "  kubectl " + verb + " " + name
+	switch {
+	case namespace == "":
+	case isInvalidName(namespace):
+		command += " -n NAMESPACE"
+	default:
+		command += " -n " + namespace
 	}
 
-	if isInvalidName(namespace) {
-		namespace = "NAMESPACE"
+	if m.kubeconfig != "" {
+		command += " --kubeconfig " + shellQuote(m.kubeconfig)
 	}
-	return " " + name + " -n " + namespace
+	if m.context != "" {
+		command += " --context " + shellQuote(m.context)
+	}
+	return command
 }
+
+func shellQuote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
 // lost are the fields of a spec that are not carried over.
 func lost(what string, spec object, known ...string) []string {

@@ -59,7 +59,7 @@ type IO struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
-	// Login returns a client with the user's own login, for adopt. If it is nil, VAULT_ADDR and VAULT_TOKEN are used.
+	// Login returns a client with the user's own login, for adopt and diff. If it is nil, VAULT_ADDR and VAULT_TOKEN are used.
 	Login func() (*vault.Client, error)
 }
 

@@ -110,7 +110,7 @@ func TestMigrate(t *testing.T) {
 func TestMigrateReadsLists(t *testing.T) {
 	list := `{"kind":"List","apiVersion":"v1","items":[{"kind":"SealedSecret","metadata":{"name":"a"},"spec":{}}]}`
 	code, stdout, _ := run(t, list, "migrate", "-f", "-", "--mount", "kv")
-	if code != 0 || !strings.Contains(stdout, "kubectl strongroom adopt -mount 'kv' a\n") {
+	if code != 0 || !strings.Contains(stdout, "kubectl strongroom adopt a -mount 'kv'\n") {
 		t.Errorf("exit %d:\n%s", code, stdout)
 	}
 	if code, _, stderr := run(t, "", "migrate", "-f", "-"); code != 1 || !strings.Contains(stderr, "nothing to migrate") {

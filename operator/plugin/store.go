@@ -37,9 +37,13 @@ func (m *migration) store(each object) {
 		m.print(secret)
 	}
 	if provider, found, _ := unstructured.NestedMap(vault, "caProvider"); found {
-		if text(provider, "type") == "Secret" && text(provider, "key") == "ca.crt" {
+		switch home := text(provider, "namespace"); {
+		case home != "" && home != namespace:
+			comments = append(comments, fmt.Sprintf("CHECK the CA in %s/%s: the recommended set-up needs none. "+
+				"Otherwise, copy it to the key ca.crt of a Secret in this namespace, and set caCertSecretRef", home, text(provider, "name")))
+		case text(provider, "type") == "Secret" && text(provider, "key") == "ca.crt":
 			spec["caCertSecretRef"] = text(provider, "name")
-		} else {
+		default:
 			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: caProvider: the CA certificate is in key %s of %s %s; copy it to the key ca.crt of a Secret, and set caCertSecretRef to that Secret's name",
 				text(provider, "key"), text(provider, "type"), text(provider, "name")))
 		}

@@ -42,6 +42,7 @@ func TestHandover(t *testing.T) {
 			"adopt killed":               testAdoptKilled,
 			"release killed":             testReleaseKilled,
 			"release of other resources": testReleaseOthers,
+			"migrate":                    testMigrateFromTheGuide,
 			"base64Keys":                 testBase64Keys,
 		} {
 			t.Run(name, func(t *testing.T) { t.Parallel(); test(t, w) })

@@ -1,11 +1,17 @@
 package handover_test
 
 import (
+	"maps"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
 func testOperatorCannotSync(t *testing.T, w *world) {
@@ -82,20 +88,26 @@ func testReleaseOthers(t *testing.T, w *world) {
 	namespace, receiver := w.namespace(t, "others"), w.namespace(t, "receiver")
 	w.kubectl(t, "", "annotate", "namespace", receiver, "secrets.hashicorp.com/accept-from="+namespace)
 	check(t, w.Put(t.Context(), "apps/others/db", map[string]any{"password": canary}))
-	w.create(t, newSecret(namespace, "filled"))
+	filled := newSecret(namespace, "filled")
+	filled.Annotations["kustomize.toolkit.fluxcd.io/reconcile"] = "disabled"
+	w.create(t, filled)
 	foreign := w.create(t, newSecret(namespace, "foreign"))
 
 	const source = "source: {kv: {path: secret/apps/others/db}}, "
 	const static = "{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultStaticSecret, spec: {mount: secret, type: kv-v2, path: apps/others/db, "
 	w.apply(t, "test", namespace, strings.Join([]string{
-		vaultSecret("copied", source+"target: {name: copied, overwrite: true, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: receiver}}}"),
+		vaultSecret("copied", source+"target: {name: copied, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: receiver}}}"),
 		vaultSecret("config", source+"target: {name: config, kind: ConfigMap}"),
 		static + "destination: {name: static, create: true}}, metadata: {name: static}}",
 		static + "destination: {name: filled}}, metadata: {name: filled}}",
 	}, "\n---\n"))
-	w.apply(t, "argocd-controller", namespace, vaultSecret("restored", source+"target: {name: restored, overwrite: true}"))
+	for name, target := range map[string]string{"overwrites": "overwrite: true", "deletes": "deletionPolicy: Delete", "frozen": "", "renamed": ""} {
+		w.apply(t, "test", namespace, vaultSecret(name, source+"target: {name: "+name+", "+target+"}"))
+	}
 	w.kubectl(t, "", "wait", "-n", namespace, "--for=condition=Ready", "vaultsecrets,vaultstaticsecrets", "--all")
 
+	w.kubectl(t, "", "patch", "secret/frozen", "-n", namespace, "-p", `{"immutable": true}`)
+	w.apply(t, "test", namespace, vaultSecret("renamed", source+"target: {name: foreign}"))
 	w.apply(t, "test", namespace, vaultSecret("conflict", source+"target: {name: foreign}"))
 	w.apply(t, "test", namespace, "{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultDynamicSecret, metadata: {name: user}, "+
 		"spec: {mount: db, path: creds/app, destination: {name: user, create: true}}}")
@@ -103,23 +115,30 @@ func testReleaseOthers(t *testing.T, w *world) {
 
 	wantLine(t, w.run(t, 1, "release", "-n", namespace, "missing"), `"missing"`)
 	output := w.run(t, 1, "release", "-n", namespace, "-apply")
-	wantLine(t, output, "5 of 6")
+	wantLine(t, output, "6 of 9")
+	wantLine(t, output, "VaultSecret others/copied", "Secret others/copied, Secret receiver/copied")
+	wantLine(t, output, "VaultSecret others/conflict", "no Secret")
 	wantLine(t, section(output, "Skipped"), "VaultDynamicSecret others/user", "expire")
-	wantLine(t, section(output, "Stopped"), "VaultSecret others/restored", "Argo CD", "Retain")
+	for name, advice := range map[string]string{"overwrites": "Retain", "deletes": "Retain", "frozen": "target.immutable"} {
+		wantLine(t, section(output, "Stopped"), "VaultSecret others/"+name, advice)
+	}
 
-	if left := w.kubectl(t, "", "get", "vault", "-n", namespace, "-o", "name"); strings.Count(left, "\n") != 2 {
+	if left := w.kubectl(t, "", "get", "vault", "-n", namespace, "-o", "name"); strings.Count(left, "\n") != 4 {
 		t.Errorf("these resources are left:\n%s", left)
 	}
 	config := &corev1.ConfigMap{}
 	check(t, w.Kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "config"}, config))
 	for _, target := range []client.Object{
-		config, w.secret(t, namespace, "copied"), w.secret(t, receiver, "copied"), w.secret(t, namespace, "static"), w.secret(t, namespace, "filled"),
+		config, w.secret(t, namespace, "copied"), w.secret(t, receiver, "copied"), w.secret(t, namespace, "static"), w.secret(t, namespace, "renamed"),
 	} {
 		if marks := len(target.GetOwnerReferences()) + len(target.GetLabels()) + len(target.GetAnnotations()); marks > 0 {
 			t.Errorf("%s is not free: %v %v %v", target.GetName(), target.GetOwnerReferences(), target.GetLabels(), target.GetAnnotations())
 		}
 	}
 
+	if got := w.secret(t, namespace, "filled").Annotations; !maps.Equal(got, filled.Annotations) {
+		t.Errorf("a Secret that the operator only filled has the annotations %v", got)
+	}
 	w.wantUntouched(t, foreign)
 	witness.wantNoChange(t, namespace)
 	copies.wantNoChange(t, receiver)
@@ -139,22 +158,25 @@ func testBase64Keys(t *testing.T, w *world) {
 		vaultSecret("template", "source: {"+kv+"}, target: {name: template, template: {stringData: {key: '{{ .key | b64dec }}', text: '{{ .text }}'}}}"),
 	}, "\n---\n"))
 
-	reader := *w
-	reader.token = w.Root.Token()
 	for name, want := range map[string]map[string][]byte{
 		"field":    {"key": binary(4), "text": []byte("/u0=")},
 		"parts":    {"bytes": binary(4), "key": []byte("/u3+\n7Q==\n"), "text": []byte("/u0=")},
 		"template": {"key": binary(4), "text": []byte("/u0=")},
 	} {
 		w.awaitSecret(t, namespace, name, func(secret *corev1.Secret) bool { return sameData(secret.Data, want) })
-		reader.run(t, 0, "diff", name, "-n", namespace)
+		w.run(t, 0, "diff", name, "-n", namespace)
 	}
 
 	// A template that only copies its key is still compared.
 	w.kubectl(t, "", "annotate", "vaultsecret/template", "-n", namespace, "secrets.hashicorp.com/dry-run=true")
-	w.run(t, 1, "sync", "template", "-n", namespace)
+	w.run(t, 0, "sync", "template", "-n", namespace)
 	check(t, w.Put(t.Context(), "apps/binary/db", map[string]any{"key": "/u3+7Q==", "text": "changed"}))
-	wantLine(t, reader.run(t, 1, "diff", "template", "-n", namespace), "text", "differs")
+	wantLine(t, w.run(t, 1, "diff", "template", "-n", namespace), "text", "differs")
+
+	// A template would drop the other keys of a Secret that it takes over.
+	w.create(t, newSecret(namespace, "taken"))
+	w.apply(t, "test", namespace, vaultSecret("taken", "source: {"+kv+"}, target: {name: taken, template: {stringData: {url: 'x{{ .text }}'}}}"))
+	wantLine(t, w.run(t, 1, "diff", "taken", "-n", namespace), "password", "no template has it")
 
 	for _, value := range []any{canary + " is not base64", 1234} {
 		put(value)
@@ -163,6 +185,28 @@ func testBase64Keys(t *testing.T, w *world) {
 			t.Errorf("the Secret lost its last good value: %q", got)
 		}
 	}
+}
+
+// testMigrateFromTheGuide converts the manual's ClusterSecretStore, whose CA is in the servers' namespace.
+func testMigrateFromTheGuide(t *testing.T, w *world) {
+	page, err := os.ReadFile("../../docs/guides/workloads.md")
+	check(t, err)
+	blocks, err := markdown.Parse(string(page))
+	check(t, err)
+
+	var manifests []string
+	for _, block := range blocks {
+		if block.Section == "External Secrets Operator" && block.Lang == "yaml" {
+			manifests = append(manifests, strings.Replace(block.Text, "https://vault.vault.svc:8200", "http://"+stage.ServerName, 1))
+		}
+	}
+	file := filepath.Join(t.TempDir(), "external.yaml")
+	check(t, os.WriteFile(file, []byte(strings.Join(manifests, "\n---\n")), 0o600))
+
+	namespace := w.namespace(t, "myapp")
+	check(t, w.Put(t.Context(), "apps/myapp/db", map[string]any{"password": canary}))
+	w.kubectl(t, w.run(t, 0, "migrate", "-f", file, "-operator-namespace", "strongroom-operator"), "apply", "-f", "-")
+	w.awaitSecret(t, namespace, "app", func(secret *corev1.Secret) bool { return string(secret.Data["password"]) == canary })
 }
 
 // testWithoutOperator stops the operator, so it must run last.

@@ -43,7 +43,6 @@ func TestMain(m *testing.M) {
 type world struct {
 	*stage.Stage
 	home, kubeconfig, address string
-	token                     string // for VAULT_TOKEN
 }
 
 func check(t *testing.T, err error) {
@@ -95,7 +94,7 @@ func (w *world) useChartRBAC(t *testing.T) {
 func (w *world) command(t *testing.T, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), filepath.Join(w.Servers.BinDir, "strongroom"), args...)
 	cmd.Args[0] = "kubectl-strongroom"
-	cmd.Env = []string{"HOME=" + w.home, "TMPDIR=" + w.home, "KUBECONFIG=" + w.kubeconfig, "VAULT_ADDR=" + w.address, "VAULT_TOKEN=" + w.token}
+	cmd.Env = []string{"HOME=" + w.home, "TMPDIR=" + w.home, "KUBECONFIG=" + w.kubeconfig, "VAULT_ADDR=" + w.address}
 	return cmd
 }
 

@@ -73,6 +73,19 @@ spec:
   target: {name: smtp}
   dataFrom: [{extract: {key: mail}}]
 ---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata: {name: exact, namespace: shop}
+spec:
+  secretStoreRef: {name: vault}
+  dataFrom: [{extract: {key: shop/exact}}]
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata: {name: ecr, namespace: shop}
+spec:
+  dataFrom: [{sourceRef: {generatorRef: {kind: ECRAuthorizationToken, name: ecr}}}]
+---
 apiVersion: external-secrets.io/v1alpha1
 kind: PushSecret
 metadata: {name: push, namespace: shop}

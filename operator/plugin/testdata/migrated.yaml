@@ -61,10 +61,9 @@ spec:
 ---
 # SecretStore cloud was skipped: its provider is not vault
 ---
-# ExternalSecret app. Apply this manifest, and compare its source with the Secret:
-#   kubectl strongroom diff app -n shop
-# If nothing differs, delete the ExternalSecret but keep its Secret:
-#   kubectl delete externalsecret app -n shop --cascade=orphan
+# ExternalSecret app. This manifest may not produce the same Secret, so check each point below.
+# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:
+#   kubectl strongroom adopt app-secret -n shop
 # CHECK property pass.word of secret/data/shop/db: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'
 # NOT CARRIED OVER: key all held the whole secret secret/shop/whole as JSON; to keep this key, define it with the template '{{ toJson .Secrets }}'
 # NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version
@@ -124,10 +123,9 @@ spec:
       type: kubernetes.io/basic-auth
   vaultAuthRef: vault
 ---
-# ExternalSecret once. Apply this manifest, and compare its source with the Secret:
-#   kubectl strongroom diff once -n shop
-# If nothing differs, delete the ExternalSecret but keep its Secret:
-#   kubectl delete externalsecret once -n shop --cascade=orphan
+# ExternalSecret once. This manifest may not produce the same Secret, so check each point below.
+# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:
+#   kubectl strongroom adopt once -n shop
 # NOT CARRIED OVER: refreshInterval 0s: a VaultSecret always keeps its Secret in sync
 # NOT CARRIED OVER: creationPolicy Merge: a VaultSecret always manages every key of its target Secret
 # NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem
@@ -148,8 +146,28 @@ spec:
     overwrite: true
   vaultAuthRef: vault-secrets-operator/shared
 ---
-# ExternalSecret mail was skipped: it does not read all its values from one Vault store. Keep it, and move them:
+# ExternalSecret mail was skipped: a VaultSecret cannot read its source. To move its values:
 #   kubectl strongroom adopt smtp -n shop
+---
+# ExternalSecret exact. Apply this manifest, and compare its source with the Secret:
+#   kubectl strongroom diff exact -n shop
+# If nothing differs, delete the ExternalSecret but keep its Secret:
+#   kubectl delete externalsecret exact -n shop --cascade=orphan
+apiVersion: secrets.hashicorp.com/v1beta1
+kind: VaultSecret
+metadata:
+  name: exact
+  namespace: shop
+spec:
+  sources:
+  - kv:
+      path: secret/shop/exact
+  target:
+    name: exact
+    overwrite: true
+  vaultAuthRef: vault
+---
+# ExternalSecret ecr was skipped: it generates values
 ---
 # PushSecret push
 apiVersion: secrets.hashicorp.com/v1beta1

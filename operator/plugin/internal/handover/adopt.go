@@ -22,6 +22,13 @@ import (
 // checkPrefix starts the names of a trial sync's VaultSecret and Secret.
 const checkPrefix = "adopt-check-"
 
+// isCheckName reports whether a name is that of a trial sync's Secret, which an interrupted run can leave behind.
+func isCheckName(name string) bool {
+	return strings.HasPrefix(name, checkPrefix) && len(name) == len(newCheckName())
+}
+
+func newCheckName() string { return checkPrefix + strings.ToLower(rand.Text()) }
+
 // AdoptOptions are the options of Adopt.
 type AdoptOptions struct {
 	Options
@@ -66,13 +73,13 @@ func (r *adoptRun) applyPlan(ctx context.Context, moving []*adoption) error {
 		}
 	}
 
-	meter := &progress{out: r.Progress, total: len(moving)}
+	meter := newProgress(r.Progress, len(moving))
 	return forEach(ctx, moving, func(a *adoption) {
 		err := r.adopt(ctx, a)
 		if err != nil {
 			a.stop(err)
 		}
-		meter.finish(fullName(a.secret), "adopted", err)
+		meter.finish(ctx, fullName(a.secret), "adopted", err)
 	})
 }
 
@@ -122,7 +129,7 @@ func (r *adoptRun) trySync(ctx context.Context, a *adoption) error {
 
 	// A repeated run finds the VaultSecret by its name. The Secret's name is new, because Kubernetes deletes the last one only later.
 	spec := a.spec
-	spec.Target = v1beta1.VaultSecretTarget{Name: checkPrefix + strings.ToLower(rand.Text())}
+	spec.Target = v1beta1.VaultSecretTarget{Name: newCheckName()}
 	check, err := newVaultSecret(namespace, checkPrefix+shortHash(a.secret.Name), spec)
 	if err != nil {
 		return err

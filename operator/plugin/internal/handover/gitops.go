@@ -97,7 +97,7 @@ func adoptionGuards(object metav1.Object) map[string]*string {
 // releaseGuards is adoptionGuards for a released object. Flux must apply it again if it returns to Git.
 func releaseGuards(object metav1.Object) map[string]*string {
 	guards := argoGuards(object)
-	if object.GetAnnotations()[fluxReconcile] == "disabled" {
+	if wrote(guardManager, object, fluxReconcile) {
 		guards[fluxReconcile] = nil
 		guards[fluxPrune] = new("disabled")
 	}

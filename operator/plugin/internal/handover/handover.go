@@ -63,7 +63,17 @@ type progress struct {
 	finished int
 }
 
-func (p *progress) finish(name, success string, err error) {
+func newProgress(out io.Writer, total int) *progress {
+	fmt.Fprintln(out)
+	return &progress{out: out, total: total}
+}
+
+// finish prints nothing for a step that an interrupt cut short, because its outcome is unknown.
+func (p *progress) finish(ctx context.Context, name, success string, err error) {
+	if err != nil && ctx.Err() != nil {
+		return
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 

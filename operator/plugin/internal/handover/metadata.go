@@ -1,12 +1,14 @@
 package handover
 
 import (
+	"bytes"
 	"encoding/base64"
 	"maps"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
@@ -16,7 +18,7 @@ const (
 	managedByLabel  = "app.kubernetes.io/managed-by"
 	operatorManager = "strongroom-operator"
 
-	// guardManager owns the annotations that must outlast the operator's writes. Flux removes the fields of any manager named kubectl*.
+	// guardManager owns the fields that must outlast the writes of the operator and of Flux, which removes those of any kubectl*.
 	guardManager = "strongroom-adopt"
 	// resourceManager creates VaultSecrets. Because of its name, Flux takes over all its fields when the manifest arrives.
 	resourceManager = "kubectl-strongroom"
@@ -48,6 +50,17 @@ var toolMarks = []string{
 	"helm.toolkit.fluxcd.io/",
 	"kustomize.toolkit.fluxcd.io/",
 	"meta.helm.sh/",
+}
+
+// wrote reports whether a field manager owns a field of that name, at any depth.
+func wrote(manager string, object metav1.Object, name string) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Manager == manager && hasField(entry, name)
+	})
+}
+
+func hasField(entry metav1.ManagedFieldsEntry, name string) bool {
+	return entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:`+name+`"`))
 }
 
 func hasAnyPrefix(text string, prefixes []string) bool {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -29,8 +28,6 @@ type adoption struct {
 	isHandedOver bool // an earlier run changed the owner
 }
 
-func (a *adoption) stop(err error) { a.verdict = verdict{outcome: stopped, reason: err.Error()} }
-
 // plan decides what to do with each Secret. It changes nothing.
 func (r *adoptRun) plan(ctx context.Context) ([]*adoption, error) {
 	facts, err := takeSurvey(ctx, r.cluster, r.Namespace)
@@ -44,7 +41,7 @@ func (r *adoptRun) plan(ctx context.Context) ([]*adoption, error) {
 		if err != nil {
 			return err
 		}
-		if !isCheckSecret(secret) {
+		if !isCheckName(secret.Name) {
 			all = append(all, r.planFromCluster(secret, facts))
 		}
 		return nil
@@ -180,9 +177,4 @@ func (a *adoption) checkResource() error {
 		return nil
 	}
 	return errors.New("a VaultSecret of that name exists with another spec: check what it is for, and rename or remove it")
-}
-
-// isCheckSecret reports whether a Secret is the target of a trial sync that an interrupted run left behind.
-func isCheckSecret(secret *corev1.Secret) bool {
-	return strings.HasPrefix(secret.Annotations[v1beta1.SourceAnnotation], "VaultSecret/"+secret.Namespace+"/"+checkPrefix)
 }

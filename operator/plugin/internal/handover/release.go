@@ -17,41 +17,6 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
 
-// A release is the plan for one resource, and then its result.
-type release struct {
-	resource *unstructured.Unstructured
-	kind     schema.GroupResource
-	verdict
-}
-
-func (r *release) name() string { return describe(r.resource) }
-
-// targetField is the field of the spec that describes the target.
-func (r *release) targetField() string {
-	if r.kind == vaultSecrets {
-		return "target"
-	}
-	return "destination"
-}
-
-func (r *release) target() map[string]any {
-	target, _, _ := unstructured.NestedMap(r.resource.Object, "spec", r.targetField())
-	return target
-}
-
-func (r *release) targetName() string { return field(r.target(), "name") }
-
-func (r *release) targetKind() schema.GroupResource {
-	if field(r.target(), "kind") == "ConfigMap" {
-		return configMaps
-	}
-	return secrets
-}
-
-func (r *release) retains() bool {
-	return field(r.target(), "deletionPolicy") == string(v1beta1.DeletionRetain)
-}
-
 type releaseRun struct {
 	Options
 	cluster *Cluster
@@ -67,128 +32,50 @@ func Release(ctx context.Context, cluster *Cluster, options Options) error {
 	run.printPlan(all)
 
 	if leaving := having(all, proceed); run.Apply && len(leaving) > 0 {
-		meter := &progress{out: run.Progress, total: len(leaving)}
+		meter := newProgress(run.Progress, len(leaving))
 		err := forEach(ctx, leaving, func(r *release) {
 			err := run.release(ctx, r)
 			if err != nil {
-				r.verdict = verdict{outcome: stopped, reason: err.Error()}
+				r.stop(err)
 			}
-			meter.finish(r.name(), "released", err)
+			meter.finish(ctx, r.name(), "released", err)
 		})
 		if err != nil {
-			return err
+			return fmt.Errorf("%w. Then remove the manifests of all the resources above from Git, because the next run lists only the rest", err)
 		}
 		run.printResult(all, leaving)
 	}
 	return exitError(all, options)
 }
 
-func (run *releaseRun) plan(ctx context.Context) ([]*release, error) {
-	var all []*release
-	for _, name := range []string{"vaultsecrets", "vaultstaticsecrets", "vaultdynamicsecrets", "vaultpkisecrets"} {
-		kind := schema.GroupResource{Group: v1beta1.Group, Resource: name}
-		err := run.cluster.list(ctx, kind, run.Namespace, func(resource *unstructured.Unstructured) error {
-			r := &release{resource: resource, kind: kind}
-			if len(run.Names) == 0 || slices.ContainsFunc(run.Names, r.isCalled) {
-				r.verdict = r.judge(len(run.Names) > 0)
-				all = append(all, r)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-
-	for _, name := range run.Names {
-		if !slices.ContainsFunc(all, func(r *release) bool { return r.isCalled(name) }) {
-			return nil, fmt.Errorf("in namespace %s, the operator has no resource or Secret named %q", run.Namespace, name)
-		}
-	}
-	return all, nil
-}
-
-func (r *release) isCalled(name string) bool {
-	return name == r.resource.GetName() || name == r.targetName()
-}
-
-func (r *release) judge(isNamed bool) verdict {
-	switch kind := r.resource.GetKind(); {
-	case kind == "VaultDynamicSecret", kind == "VaultPKISecret":
-		return because(skipped, "its credentials would expire without the operator")
-	case strings.HasPrefix(r.resource.GetName(), checkPrefix):
-		return because(skipped, "an interrupted adopt left it, and you can delete it")
-	case r.resource.GetDeletionTimestamp() != nil && !r.retains(): // with Retain, it may be from an interrupted run
-		return because(skipped, "it is being deleted")
-	}
-
-	// Self-heal would create the resource again, which would take the Secret back, and the commit that removes it would delete both.
-	tracker := trackerOf(r.resource)
-	if tracker != "" && r.target()["overwrite"] == true && !r.retains() {
-		return because(stopped, "%s would restore it: first set %s.deletionPolicy to Retain in Git", tracker, r.targetField())
-	}
-
-	if roles, _, _ := unstructured.NestedMap(r.resource.Object, "status", "staticRoles"); len(roles) > 0 && !isNamed {
-		return because(doubtful, "the server rotates its password, and the Secret would keep the old one")
-	}
-	return verdict{}
-}
-
 // release frees the targets before it deletes the resource, so an interrupted run leaves the resource for the next one.
 func (run *releaseRun) release(ctx context.Context, r *release) error {
-	namespace := r.resource.GetNamespace()
-	before, err := run.target(ctx, r, namespace)
-	if err != nil {
-		return err
-	}
-
 	if err := run.retain(ctx, r); err != nil {
 		return err
 	}
-
-	copies, _, _ := unstructured.NestedStringSlice(r.resource.Object, "status", "copies")
-	for _, each := range append(copies, namespace) {
-		if err := retryConflicts(func() error { return run.disown(ctx, r, each) }); err != nil {
-			return err
-		}
+	if err := run.disownAll(ctx, r); err != nil {
+		return fmt.Errorf("its deletionPolicy is now Retain, but %w", err)
 	}
-
 	if err := run.remove(ctx, r); err != nil {
 		return err
 	}
 
-	after, err := run.target(ctx, r, namespace)
-	if err != nil {
-		return err
-	}
-	if before != nil && !isSameTarget(before, after) {
-		return fmt.Errorf("it is removed, but %s changed during the run: check it", describe(before))
+	// A sync that was in flight may have restored the marks.
+	if err := run.disownAll(ctx, r); err != nil {
+		return fmt.Errorf("it is deleted, so remove its manifest too, but %w", err)
 	}
 	return nil
 }
 
-// target returns a resource's target in a namespace, or nil.
-func (run *releaseRun) target(ctx context.Context, r *release, namespace string) (*unstructured.Unstructured, error) {
-	target, err := run.cluster.in(r.targetKind(), namespace).Get(ctx, r.targetName(), metav1.GetOptions{})
-	if err != nil {
-		return nil, ignoreNotFound(err)
-	}
-	return target, nil
-}
-
-func isSameTarget(before, after *unstructured.Unstructured) bool {
-	if after == nil || before.GetUID() != after.GetUID() {
-		return false
-	}
-	isSame := func(field string) bool { return reflect.DeepEqual(before.Object[field], after.Object[field]) }
-	return isSame("data") && isSame("binaryData")
-}
-
-// retain keeps the operator from owning, deleting or taking back the targets. It waits until no sync of the earlier spec is in flight.
+// retain keeps the operator from owning or deleting the targets. It waits until no sync of the earlier spec is in flight.
 func (run *releaseRun) retain(ctx context.Context, r *release) error {
+	if isResumed := r.resource.GetDeletionTimestamp() != nil; isResumed {
+		return nil
+	}
+
 	patch := fmt.Appendf(nil, `{"spec": {%q: {"deletionPolicy": %q, "overwrite": null}}}`, r.targetField(), v1beta1.DeletionRetain)
 	resources := run.cluster.in(r.kind, r.resource.GetNamespace())
-	patched, err := resources.Patch(ctx, r.resource.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: resourceManager})
+	patched, err := resources.Patch(ctx, r.resource.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: guardManager})
 	if err != nil {
 		return fmt.Errorf("set deletionPolicy: %w", err)
 	}
@@ -201,32 +88,52 @@ func (run *releaseRun) retain(ctx context.Context, r *release) error {
 	return err
 }
 
-// disown removes the resource's marks from a target, if it has any.
-func (run *releaseRun) disown(ctx context.Context, r *release, namespace string) error {
-	target, err := run.target(ctx, r, namespace)
-	if err != nil || target == nil {
+func (run *releaseRun) disownAll(ctx context.Context, r *release) error {
+	for _, planned := range r.targets {
+		if err := retryConflicts(func() error { return run.disown(ctx, r, planned) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// disown removes the resource's marks from a target, and checks that the target is still as planned.
+func (run *releaseRun) disown(ctx context.Context, r *release, planned *unstructured.Unstructured) error {
+	kind := resourceOf(planned.GetKind())
+	target, err := run.cluster.in(kind, planned.GetNamespace()).Get(ctx, planned.GetName(), metav1.GetOptions{})
+	if err != nil {
 		return err
 	}
 
-	isResource := func(owner metav1.OwnerReference) bool { return owner.UID == r.resource.GetUID() }
-	isSource := target.GetAnnotations()[v1beta1.SourceAnnotation] == r.resource.GetKind()+"/"+fullName(r.resource)
-	if !isSource && !slices.ContainsFunc(target.GetOwnerReferences(), isResource) {
-		return nil
+	if r.marks(target) {
+		if _, err := run.cluster.patchMetadata(ctx, kind, target, guardManager, r.withoutMarks(target)); err != nil {
+			return err
+		}
 	}
 
-	patch := metadataPatch{
-		Owners:      new(slices.DeleteFunc(target.GetOwnerReferences(), isResource)),
-		Labels:      map[string]*string{v1beta1.OwnerLabel: nil},
-		Annotations: releaseGuards(target),
+	isSame := func(field string) bool { return reflect.DeepEqual(planned.Object[field], target.Object[field]) }
+	if planned.GetUID() != target.GetUID() || !isSame("data") || !isSame("binaryData") {
+		return fmt.Errorf("%s changed during the run", describe(planned))
 	}
-	patch.Annotations[v1beta1.SourceAnnotation] = nil
-	patch.Annotations[v1beta1.MACKeyAnnotation] = nil
+	return nil
+}
+
+func (r *release) withoutMarks(target *unstructured.Unstructured) metadataPatch {
+	patch := metadataPatch{
+		Owners:      new(slices.DeleteFunc(target.GetOwnerReferences(), r.is)),
+		Labels:      map[string]*string{v1beta1.OwnerLabel: nil},
+		Annotations: map[string]*string{},
+	}
+
+	// Without this label, the operator only filled the data, and the metadata is the user's.
 	if target.GetLabels()[managedByLabel] == operatorManager {
 		patch.Labels[managedByLabel] = nil
+		patch.Annotations = releaseGuards(target)
 	}
 
-	_, err = run.cluster.patchMetadata(ctx, r.targetKind(), target, guardManager, patch)
-	return err
+	patch.Annotations[v1beta1.SourceAnnotation] = nil
+	patch.Annotations[v1beta1.MACKeyAnnotation] = nil
+	return patch
 }
 
 // remove deletes the resource, and waits until it is gone. Orphaning protects whatever else still names it as its owner.
@@ -251,7 +158,7 @@ func (run *releaseRun) remove(ctx context.Context, r *release) error {
 		return false, run.dropFinalizers(ctx, r.kind, current)
 	})
 	if err == nil && !isGone {
-		return errors.New("its Secret is free, but a finalizer delays the resource's deletion")
+		return errors.New("its Secret has no owner now, but a finalizer delays the resource's deletion")
 	}
 	return err
 }

@@ -13,11 +13,7 @@ func (run *releaseRun) printPlan(all []*release) {
 		table := tabwriter.NewWriter(run.Stdout, 0, 0, 3, ' ', 0)
 		fmt.Fprintln(table, "\nREMOVE\tKEEP")
 		for _, r := range leaving {
-			kind := "Secret"
-			if r.targetKind() == configMaps {
-				kind = "ConfigMap"
-			}
-			fmt.Fprintf(table, "%s\t%s %s\n", r.name(), kind, printable(r.targetName()))
+			fmt.Fprintf(table, "%s\t%s\n", r.name(), r.describeTargets())
 		}
 		_ = table.Flush() // like the other writes to Stdout
 	}
@@ -42,4 +38,16 @@ func (run *releaseRun) printResult(all, attempted []*release) {
 	if len(manifests) > 0 {
 		fmt.Fprintln(run.Stdout, "\nThe server still has the values. Nothing updates these Secrets now, or creates them in a new cluster.")
 	}
+}
+
+func (r *release) describeTargets() string {
+	if len(r.targets) == 0 {
+		return "(it has no Secret)"
+	}
+
+	var names []string
+	for _, target := range r.targets {
+		names = append(names, describe(target))
+	}
+	return abbreviate(names)
 }

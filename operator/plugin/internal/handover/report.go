@@ -100,7 +100,5 @@ func printPlanEnd(out io.Writer, options Options, verb string, count int) {
 		fmt.Fprintf(out, "\nThere is nothing to %s.\n", verb)
 	case !options.Apply:
 		fmt.Fprintf(out, "\nNothing was changed. To %s %d, add -apply.\n", verb, count)
-	default:
-		fmt.Fprintln(out)
 	}
 }

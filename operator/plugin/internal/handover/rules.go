@@ -1,7 +1,6 @@
 package handover
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,6 +29,8 @@ type verdict struct {
 	outcome outcome
 	reason  string
 }
+
+func (v *verdict) stop(err error) { *v = verdict{outcome: stopped, reason: err.Error()} }
 
 func because(o outcome, format string, args ...any) verdict {
 	return verdict{outcome: o, reason: fmt.Sprintf(format, args...)}
@@ -240,8 +241,7 @@ var manifestWriters = []string{
 // unknownWriter names another writer of the Secret's data. Many controllers set no owner reference, and this is their only trace.
 func unknownWriter(secret *corev1.Secret) string {
 	for _, entry := range secret.ManagedFields {
-		wroteData := entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:data"`))
-		if wroteData && !hasAnyPrefix(entry.Manager, manifestWriters) {
+		if hasField(entry, "data") && !hasAnyPrefix(entry.Manager, manifestWriters) {
 			return entry.Manager
 		}
 	}
