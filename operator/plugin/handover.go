@@ -22,7 +22,7 @@ func (c *call) handoverFlags(flags *flag.FlagSet) {
 	if c.command == "adopt" {
 		flags.StringVar(&c.outputDir, "o", "", "`directory` in which -apply writes a VaultSecret manifest for each Secret")
 		flags.StringVar(&c.mount, "mount", "secret", "KV version 2 `mount` that stores the values, at apps/NAMESPACE/NAME")
-		flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth that the manifests refer to (if unset, the operator uses its default VaultAuth, or the role apps)")
+		flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth for the manifests (default: the operator's own choice)")
 	}
 }
 
@@ -53,7 +53,14 @@ func (c *call) prepareHandover(ctx context.Context) (*handover.Cluster, handover
 		return nil, handover.Options{}, err
 	}
 
-	options := handover.Options{Namespace: c.namespace, Names: c.names, Apply: c.apply, Timeout: c.timeout, Stdout: c.Stdout, Progress: c.Stderr}
+	options := handover.Options{
+		Namespace: c.namespace,
+		Names:     c.names,
+		Apply:     c.apply,
+		Timeout:   c.timeout,
+		Stdout:    c.Stdout,
+		Progress:  c.Stderr,
+	}
 	if c.all {
 		options.Namespace = metav1.NamespaceAll
 	}

@@ -120,7 +120,9 @@ func (g *gathered) GoString() string { return g.says }
 func (g *gathered) String() string { return g.says }
 
 // readKV reads a KV secret, unless known has it under its path, and decodes its base64Keys.
-func (k *Kind) readKV(ctx context.Context, login vaultclient.Login, spec v1beta1.KVSource, base64Keys []string, known map[string]*source.Secret) (*source.Secret, error) {
+func (k *Kind) readKV(
+	ctx context.Context, login vaultclient.Login, spec v1beta1.KVSource, base64Keys []string, known map[string]*source.Secret,
+) (*source.Secret, error) {
 	kv, err := source.ParseKV(spec)
 	if err != nil {
 		return nil, err

@@ -29,8 +29,8 @@ func asKey(name string) string {
 	}, name)
 }
 
-// decodeKeys returns a secret with some values decoded from base64. A key that the secret lacks is ignored. Errors are Problems:
-// TemplateError.
+// decodeKeys returns a secret with some values decoded from base64. A missing key is an error, because with a typo in the list, the
+// Secret would get the encoded text. Errors are Problems: TemplateError.
 func decodeKeys(secret *source.Secret, keys []string) (*source.Secret, error) {
 	if len(keys) == 0 {
 		return secret, nil
@@ -41,7 +41,7 @@ func decodeKeys(secret *source.Secret, keys []string) (*source.Secret, error) {
 	for _, key := range keys {
 		value, found := secret.Data[key]
 		if !found {
-			continue
+			return nil, condition.Problemf(v1beta1.ReasonTemplateError, "%s has no key %q: correct base64Keys", secret.Name, key)
 		}
 
 		text, isText := value.(string)

@@ -27,6 +27,8 @@ func TestHandover(t *testing.T) {
 		"bitnami.com v1alpha1 SealedSecret sealedsecrets",
 		"source.toolkit.fluxcd.io v1 GitRepository gitrepositories",
 		"kustomize.toolkit.fluxcd.io v1 Kustomization kustomizations",
+		"helm.toolkit.fluxcd.io v1 HelmRelease helmreleases",
+		"cert-manager.io v1 Issuer issuers",
 	)
 	t.Run("forty Secrets", func(t *testing.T) { testFortySecrets(t, w, standIns{w}) })
 
@@ -42,6 +44,7 @@ func TestHandover(t *testing.T) {
 			"adopt killed":               testAdoptKilled,
 			"release killed":             testReleaseKilled,
 			"release of other resources": testReleaseOthers,
+			"values in metadata":         testValuesInMetadata,
 			"migrate":                    testMigrateFromTheGuide,
 			"base64Keys":                 testBase64Keys,
 		} {
@@ -143,9 +146,9 @@ func testFortySecrets(t *testing.T, w *world, others producers) {
 	result := w.run(t, 0, "adopt", "-A", "-apply", "-o", dir)
 	wantLine(t, result, "40 of 40: same UID, same bytes")
 	wantLine(t, result, "[40/40]")
-	for _, manifest := range []string{"ExternalSecret media/external-0", "SealedSecret media/sealed-2", "Secret shop/applied"} {
-		wantLine(t, section(result, "Remove these manifests"), manifest)
-	}
+	wantLine(t, section(result, "Remove these manifests"), "Secret shop/applied")
+	wantLine(t, section(result, "Remove these resources"), "ExternalSecret media/external-0")
+	wantLine(t, section(result, "Remove these resources"), "SealedSecret media/sealed-2")
 	wantAdopted(t, w, secrets)
 	w.wantUntouched(t, tooLarge)
 	if files, _ := os.ReadDir(w.home); len(files) != 1 {

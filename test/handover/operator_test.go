@@ -25,6 +25,8 @@ func testOperatorCannotSync(t *testing.T, w *world) {
 	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-mount", "first"), "not a KV version 2 mount")
 	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "missing"), `"missing" not found`)
 
+	wantLine(t, w.run(t, 1, "adopt", "-n", namespace, "-apply", "-o", "/proc/self"), "nothing was changed")
+
 	w.wantUntouched(t, secret)
 	if left := w.resources(t, namespace); len(left) > 0 {
 		t.Errorf("VaultSecret %s is left", left[0].Name)
@@ -153,7 +155,7 @@ func testBase64Keys(t *testing.T, w *world) {
 
 	const kv = "kv: {path: secret/apps/binary/db}"
 	w.apply(t, "test", namespace, strings.Join([]string{
-		vaultSecret("field", "source: {"+kv+", base64Keys: [key, absent]}, target: {name: field}"),
+		vaultSecret("field", "source: {"+kv+", base64Keys: [key]}, target: {name: field}"),
 		vaultSecret("parts", "sources: [{"+kv+", base64Keys: [key], includes: [key], rewrite: [{pattern: key, replacement: bytes}]}, {"+kv+"}], target: {name: parts}"),
 		vaultSecret("template", "source: {"+kv+"}, target: {name: template, template: {stringData: {key: '{{ .key | b64dec }}', text: '{{ .text }}'}}}"),
 	}, "\n---\n"))
@@ -166,6 +168,9 @@ func testBase64Keys(t *testing.T, w *world) {
 		w.awaitSecret(t, namespace, name, func(secret *corev1.Secret) bool { return sameData(secret.Data, want) })
 		w.run(t, 0, "diff", name, "-n", namespace)
 	}
+
+	w.apply(t, "test", namespace, vaultSecret("typo", "source: {"+kv+", base64Keys: [kye]}, target: {name: typo}"))
+	wantLine(t, w.run(t, 1, "sync", "typo", "-n", namespace), "TemplateError", `no key "kye"`)
 
 	// A template that only copies its key is still compared.
 	w.kubectl(t, "", "annotate", "vaultsecret/template", "-n", namespace, "secrets.hashicorp.com/dry-run=true")

@@ -1,6 +1,7 @@
 package handover_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
+
+const flux = "{apiVersion: %s.toolkit.fluxcd.io/v1, kind: %s, metadata: {name: home}, spec: {%s}}"
 
 // A staying is a Secret that adopt must leave alone.
 type staying struct {
@@ -75,6 +78,7 @@ func testWhatStays(t *testing.T, w *world) {
 		{name: "rendered", metadata: "metadata: {labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: loki}}", reason: "release loki"},
 		{name: "merged", before: externalSecret("part", "target: {name: merged, creationPolicy: Merge}"), reason: "only some of its keys"},
 		{name: "ecr", before: externalSecret("ecr", "dataFrom: [{sourceRef: {generatorRef: {name: ecr}}}]"), isOwner: true, reason: "generates"},
+		{name: "mirror", metadata: "metadata: {annotations: {reflector.v1.k8s.emberstack.com/reflects: a/b}}", reason: "a copy"},
 		{name: "patched", metadata: "metadata: {annotations: {sealedsecrets.bitnami.com/patch: 'true'}}", reason: "only some of its keys"},
 	})
 	wantLine(t, w.run(t, 1, append([]string{"adopt", "-n", namespace, "-apply"}, skipped...)...), "nothing to adopt")
@@ -82,6 +86,13 @@ func testWhatStays(t *testing.T, w *world) {
 	doubtful := wantStaying(t, w, namespace, "Skipped unless you name it", []staying{
 		{name: "memberlist", manager: "metallb", reason: `"metallb" wrote it`},
 		{name: "db-5f7h8k2t9m", reason: "Kustomize"},
+		{name: "regcred", metadata: "metadata: {annotations: {reflector.v1.k8s.emberstack.com/reflection-allowed: 'true'}}", reason: "copied"},
+		{name: "root", before: "{apiVersion: cert-manager.io/v1, kind: Issuer, metadata: {name: ca}, spec: {ca: {secretName: root}}}", reason: "Issuer"},
+		{
+			name:   "variables",
+			before: fmt.Sprintf(flux, "kustomize", "Kustomization", "postBuild: {substituteFrom: [{kind: Secret, name: variables}]}"),
+			reason: "Kustomization stays/home",
+		},
 		{
 			name:    "templated",
 			before:  "{apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {name: templated, annotations: {meta.helm.sh/release-name: app}}}",
@@ -89,7 +100,7 @@ func testWhatStays(t *testing.T, w *world) {
 			reason:  "release app renders its ExternalSecret",
 		},
 	})
-	wantLine(t, w.run(t, 0, append([]string{"adopt", "-n", namespace, "-apply"}, doubtful...)...), "3 of 3")
+	wantLine(t, w.run(t, 0, append([]string{"adopt", "-n", namespace, "-apply"}, doubtful...)...), "6 of 6")
 }
 
 func pod(name, labels, spec string) string {
@@ -123,7 +134,6 @@ func chartPod(t *testing.T, golden, kind, pullSecret string) string {
 }
 
 func testRebuildNeeds(t *testing.T, w *world) {
-	const flux = "{apiVersion: %s.toolkit.fluxcd.io/v1, kind: %s, metadata: {name: home}, spec: {%s}}"
 	namespace := w.namespace(t, "rebuild")
 	refused := wantStaying(t, w, namespace, "Refused", []staying{
 		{name: "server-pull", before: chartPod(t, "vault/recommended", "StatefulSet", "server-pull"), reason: "Strongroom's server"},
@@ -140,6 +150,12 @@ func testRebuildNeeds(t *testing.T, w *world) {
 		},
 		{name: "git", before: fmt.Sprintf(flux, "source", "GitRepository", "secretRef: {name: git}"), reason: "GitRepository rebuild/home"},
 		{name: "gpg", before: fmt.Sprintf(flux, "kustomize", "Kustomization", "decryption: {secretRef: {name: gpg}}"), reason: "Kustomization"},
+		{
+			name:   "values",
+			before: fmt.Sprintf(flux, "helm", "HelmRelease", "chart: {spec: {chart: vault}}, valuesFrom: [{kind: Secret, name: values}]"),
+			reason: "HelmRelease",
+		},
+		{name: "op-credentials", metadata: "data: {1password-credentials.json: eA==}", reason: "1Password"},
 		{name: "age", metadata: "data: {age.agekey: eA==}", reason: "SOPS"},
 		{name: "sealing", metadata: "metadata: {labels: {sealedsecrets.bitnami.com/sealed-secrets-key: active}}", reason: "Sealed Secrets"},
 		{name: "luks", metadata: "data: {CRYPTO_KEY_VALUE: eA==}", reason: "Longhorn"},
@@ -170,7 +186,7 @@ func testRebuildNeeds(t *testing.T, w *world) {
 func testStopped(t *testing.T, w *world) {
 	namespace, dir := w.namespace(t, "stopped"), t.TempDir()
 	secrets := map[string]*corev1.Secret{}
-	for _, name := range []string{"different", "more", "deleted", "resource", "file", "equal", "free"} {
+	for _, name := range []string{"different", "more", "deleted", "resource", "file", "orphan", "deleting", "equal", "free"} {
 		secrets[name] = w.create(t, newSecret(namespace, name))
 	}
 
@@ -183,17 +199,21 @@ func testStopped(t *testing.T, w *world) {
 	check(t, err)
 
 	w.apply(t, "test", namespace, vaultSecret("resource", "source: {kv: {path: secret/apps/stopped/none}}, target: {name: another}"))
+	w.createOwner(t, namespace, externalSecret("orphan", "target: {creationPolicy: Orphan}"))
+	w.createOwner(t, namespace, externalSecret("deleting", "target: {deletionPolicy: Delete}"))
 	file := filepath.Join(dir, "stopped.file.vaultsecret.yaml")
 	check(t, os.WriteFile(file, []byte("mine"), 0o600))
 
 	output := w.run(t, 1, "adopt", "-n", namespace, "-apply", "-o", dir)
-	wantLine(t, output, "2 of 7")
+	wantLine(t, output, "2 of 9")
 	for name, reason := range map[string]string{
 		"different": `different data in ["password"]`,
 		"more":      `different data in ["user"]`,
 		"deleted":   "deleted version",
 		"resource":  "exists with another spec",
 		"file":      "exists with other content",
+		"orphan":    "would keep writing it",
+		"deleting":  "could still delete it",
 	} {
 		wantLine(t, section(output, "Stopped"), "stopped/"+name+":", reason)
 		w.wantUntouched(t, secrets[name])
@@ -208,6 +228,31 @@ func testStopped(t *testing.T, w *world) {
 	if old := section(output, "Remove these manifests"); strings.Count(old, "\n") != 2 {
 		t.Errorf("the manifests to remove are not just the two adopted ones:\n%s", old)
 	}
+
+	check(t, os.WriteFile(filepath.Join(dir, "stopped.free.vaultsecret.yaml"), []byte("edited"), 0o600))
+	wantLine(t, w.run(t, 0, "adopt", "-n", namespace, "-apply", "-o", dir, "free"), "stopped/free", "is kept")
+}
+
+func testValuesInMetadata(t *testing.T, w *world) {
+	namespace, dir := w.namespace(t, "grafana"), t.TempDir()
+	secret := newSecret(namespace, "db")
+	secret.Data = map[string][]byte{"password": []byte(canary + "\n"), "user": []byte("grafana"), "database": []byte("metrics")}
+	secret.Labels = map[string]string{"token": canary, "app": "grafana"}
+	secret.Annotations = map[string]string{
+		"note":    "it is " + canary,
+		"encoded": base64.StdEncoding.EncodeToString(secret.Data["password"]),
+		"reflector.v1.k8s.emberstack.com/reflection-allowed-namespaces": "metrics",
+	}
+	w.create(t, secret)
+
+	output := w.run(t, 0, "adopt", "-n", namespace, "-apply", "-o", dir, "db")
+	for _, omitted := range []string{"label token", "annotation note", "annotation encoded"} {
+		wantLine(t, section(output, "Warnings"), omitted)
+	}
+
+	manifest := readManifests(t, dir)
+	wantLine(t, manifest, "app: grafana")
+	wantLine(t, manifest, "reflection-allowed-namespaces: metrics")
 }
 
 func (w *world) wantOneVersion(t *testing.T, path string) {

@@ -177,8 +177,8 @@ func testChangeDuringRun(t *testing.T, w *world) {
 		}, 1, "different data"},
 
 		"rendered": {"DELETE", func(secret *corev1.Secret) error {
-			return w.Put(t.Context(), "apps/"+secret.Namespace+"/db", map[string]any{"password": "theirs"})
-		}, 1, `the operator would change ["keystore" "password"]`},
+			return w.Put(t.Context(), "apps/"+secret.Namespace+"/db", map[string]any{"password": secret.Data["password"], "keystore": secret.Data["keystore"]})
+		}, 1, `the operator would change ["password"]`}, // JSON has encoded it
 	} {
 		namespace := w.namespace(t, "changed-"+name)
 		w.trackedSecret(t, namespace)

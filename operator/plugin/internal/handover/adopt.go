@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"reflect"
 	"strings"
 
@@ -68,8 +67,8 @@ func Adopt(ctx context.Context, cluster *Cluster, server *vault.Client, options 
 
 func (r *adoptRun) applyPlan(ctx context.Context, moving []*adoption) error {
 	if r.Dir != "" {
-		if err := os.MkdirAll(r.Dir, 0o755); err != nil { //nolint:gosec // manifests are public
-			return fmt.Errorf("create the directory for the manifests: %w", err)
+		if err := prepareDir(r.Dir); err != nil {
+			return fmt.Errorf("nothing was changed, because the manifests cannot be written: %w", err)
 		}
 	}
 
@@ -105,15 +104,22 @@ func (r *adoptRun) adopt(ctx context.Context, a *adoption) error {
 	}
 
 	if err := retryConflicts(func() error { return r.handOver(ctx, a) }); err != nil {
-		return err
+		return fmt.Errorf("its values are stored and its VaultSecret exists, but %w", err)
 	}
 	if err := r.confirm(ctx, a); err != nil {
 		return fmt.Errorf("its VaultSecret owns it now, but %w", err)
 	}
+	if err := r.writeManifest(a); err != nil {
+		return fmt.Errorf("its VaultSecret owns it now, but its manifest is not written: %w", err)
+	}
+	return nil
+}
 
+func (r *adoptRun) writeManifest(a *adoption) error {
 	if r.Dir == "" || a.oldManifest == "" {
 		return nil
 	}
+
 	file, err := manifestIn(r.Dir, a.secret, a.spec)
 	if err != nil {
 		return err
@@ -146,7 +152,12 @@ func (r *adoptRun) trySync(ctx context.Context, a *adoption) error {
 	if _, err := resources.Create(ctx, check, metav1.CreateOptions{FieldManager: resourceManager}); err != nil {
 		return errors.Join(fmt.Errorf("create a VaultSecret: %w", err), remove())
 	}
-	return errors.Join(r.compareTrial(ctx, a, check, spec.Target.Name), remove())
+
+	err = r.compareTrial(ctx, a, check, spec.Target.Name)
+	if apierrors.IsNotFound(err) {
+		return errors.New("something deleted its trial sync: wait until any other adopt has finished, and repeat the command")
+	}
+	return errors.Join(err, remove())
 }
 
 func (r *adoptRun) compareTrial(ctx context.Context, a *adoption, check metav1.Object, target string) error {
@@ -154,8 +165,11 @@ func (r *adoptRun) compareTrial(ctx context.Context, a *adoption, check metav1.O
 	if err != nil {
 		return err
 	}
+	if status.reason == v1beta1.ReasonNotFound {
+		return fmt.Errorf("the operator does not find %s: log in to the server and namespace that it reads", r.store.path(a.secret))
+	}
 	if !status.isValid() {
-		return fmt.Errorf("the operator cannot sync it: %s: %s", status.reason, strings.ReplaceAll(status.message, target, a.secret.Name))
+		return fmt.Errorf("the operator cannot sync it into a scratch Secret: %s: %s", status.reason, status.message)
 	}
 
 	rendered, err := r.cluster.secret(ctx, a.secret.Namespace, target)
@@ -163,7 +177,7 @@ func (r *adoptRun) compareTrial(ctx context.Context, a *adoption, check metav1.O
 		return err
 	}
 	if keys := differingKeys(a.secret.Data, rendered.Data, bytes.Equal); len(keys) > 0 {
-		return fmt.Errorf("the operator would change %q: check that it reads %s, and upgrade it if these values are binary", keys, r.store.client.Address())
+		return fmt.Errorf("the operator would change %q: check that it reads this server, and upgrade it if those are binary", keys)
 	}
 	return nil
 }
@@ -211,7 +225,7 @@ func (r *adoptRun) handOver(ctx context.Context, a *adoption) error {
 
 	hasNewOwner := !reflect.DeepEqual(a.secret.OwnerReferences, live.OwnerReferences) && !metav1.IsControlledBy(live, a.resource)
 	if hasNewOwner || !isSameSecret(a.secret, live) {
-		return errors.New("it changed during the run: repeat the command")
+		return errors.New("it changed during the run, so it keeps its owner")
 	}
 
 	if a.isHandedOver {

@@ -97,21 +97,30 @@ func (r *adoptRun) printResult(all, attempted []*adoption) {
 	printReasons(r.Stdout, "Stopped:", attempted, stopped)
 	printTotal(r.Stdout, all, "same UID, same bytes")
 
-	var old []string
+	var plain, producers []string
 	for _, a := range having(attempted, proceed) {
-		if a.oldManifest != "" {
-			old = append(old, a.oldManifest)
+		switch {
+		case a.oldManifest == "":
+		case strings.HasPrefix(a.oldManifest, "Secret "):
+			plain = append(plain, a.oldManifest)
+		default:
+			producers = append(producers, a.oldManifest)
 		}
 	}
-	if len(old) == 0 {
+	if len(plain)+len(producers) == 0 {
 		return
 	}
 
-	printSection(r.Stdout, "Remove these manifests from Git, or from the cluster if they are not in Git. Never delete a Secret itself:", old)
+	printSection(r.Stdout, "Remove these manifests from Git, if they are there. Do not delete them from the cluster:", plain)
+	printSection(r.Stdout, "Remove these resources, and their manifests in Git:", producers)
+	fmt.Fprintln(r.Stdout, "\nUntil then, change no value, because an old manifest could write it back.")
+
 	if r.Dir == "" {
-		fmt.Fprintln(r.Stdout, "\nTo write the new manifests, repeat the command with -o DIRECTORY.")
-	} else {
-		fmt.Fprintf(r.Stdout, "\nIn the same commit, add the new manifests in %s, also to any kustomization.yaml.\n", printable(r.Dir))
+		fmt.Fprintln(r.Stdout, "To write the new manifests, repeat the command with -o DIRECTORY.")
+		return
 	}
-	fmt.Fprintln(r.Stdout, "Until that commit is applied, change no value, because the old manifest could write it back.")
+	fmt.Fprintf(r.Stdout, "In the same commit, add the new manifests in %s, also to any kustomization.yaml.\n", printable(r.Dir))
+	if r.cluster.versions[fluxSourceGroup] != nil {
+		fmt.Fprintln(r.Stdout, "Keep them out of the Flux Kustomization that installs the operator, or a rebuild fails on their missing CRD.")
+	}
 }

@@ -103,8 +103,10 @@ func (c *Cluster) in(resource schema.GroupResource, namespace string) dynamic.Re
 	return c.client.Resource(resource.WithVersion(version)).Namespace(namespace)
 }
 
+type visitor func(*unstructured.Unstructured) error
+
 // list visits each object of a resource. A resource that the cluster does not serve has none.
-func (c *Cluster) list(ctx context.Context, resource schema.GroupResource, namespace string, visit func(*unstructured.Unstructured) error) error {
+func (c *Cluster) list(ctx context.Context, resource schema.GroupResource, namespace string, visit visitor) error {
 	for _, version := range c.versions[resource.Group] {
 		err := listPages(ctx, c.client.Resource(resource.WithVersion(version)).Namespace(namespace), visit)
 		if apierrors.IsNotFound(err) {
@@ -118,7 +120,7 @@ func (c *Cluster) list(ctx context.Context, resource schema.GroupResource, names
 	return nil
 }
 
-func listPages(ctx context.Context, client dynamic.ResourceInterface, visit func(*unstructured.Unstructured) error) error {
+func listPages(ctx context.Context, client dynamic.ResourceInterface, visit visitor) error {
 	options := metav1.ListOptions{Limit: pageSize}
 	for {
 		page, err := client.List(ctx, options)
@@ -164,7 +166,9 @@ type metadataPatch struct {
 }
 
 // patchMetadata returns the object's new resourceVersion.
-func (c *Cluster) patchMetadata(ctx context.Context, resource schema.GroupResource, object metav1.Object, manager string, patch metadataPatch) (string, error) {
+func (c *Cluster) patchMetadata(
+	ctx context.Context, resource schema.GroupResource, object metav1.Object, manager string, patch metadataPatch,
+) (string, error) {
 	patch.ResourceVersion = object.GetResourceVersion()
 	body, err := json.Marshal(map[string]metadataPatch{"metadata": patch})
 	if err != nil {
@@ -233,7 +237,9 @@ func statusOf(resource *unstructured.Unstructured) syncStatus {
 
 // awaitStatus returns a resource's status once it is final, or else at the timeout. If there is none by then, later waits in that
 // namespace fail at once, or a stopped operator would cost the timeout for every Secret.
-func (c *Cluster) awaitStatus(ctx context.Context, resource schema.GroupResource, object metav1.Object, timeout time.Duration, isFinal func(syncStatus) bool) (syncStatus, error) {
+func (c *Cluster) awaitStatus(
+	ctx context.Context, resource schema.GroupResource, object metav1.Object, timeout time.Duration, isFinal func(syncStatus) bool,
+) (syncStatus, error) {
 	namespace := object.GetNamespace()
 	if c.isUnserved(namespace) {
 		return syncStatus{}, errNoResponse

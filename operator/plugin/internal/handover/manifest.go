@@ -56,6 +56,19 @@ func newVaultSecret(namespace, name string, spec v1beta1.VaultSecretSpec) (*unst
 
 func shortHash(name string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(name))) }
 
+// prepareDir creates the manifests' directory, and checks that it is writable before any Secret is adopted.
+func prepareDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // manifests are public
+		return err
+	}
+
+	probe, err := os.CreateTemp(dir, ".adopt-")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
 // A manifestFile is a VaultSecret for Git.
 type manifestFile struct {
 	path    string
@@ -90,7 +103,7 @@ func (f manifestFile) check() error {
 	case err != nil:
 		return err
 	case !bytes.Equal(content, f.content):
-		return fmt.Errorf("%s exists with other content: move it away, or choose another directory", f.path)
+		return fmt.Errorf("%s exists with other content, and is kept: to get the manifest, move that file away", f.path)
 	}
 	return nil
 }

@@ -26,6 +26,10 @@ const (
 	// adoptedFrom is on a VaultSecret, and names the old manifest for a repeated run.
 	adoptedFrom = v1beta1.Group + "/adopted-from"
 
+	// These start the annotations of two controllers that copy Secrets to other namespaces.
+	reflector  = "reflector.v1.k8s.emberstack.com/"
+	replicator = "replicator.v1.mittwald.de/"
+
 	// minTellingValue is the length from which a value is unlikely to appear elsewhere by chance.
 	minTellingValue = 6
 )
@@ -78,17 +82,26 @@ func formerMarksIn(all map[string]string) map[string]*string {
 	return patch
 }
 
-// keptMetadata returns the labels and annotations for a Secret's manifest, and the annotations that it omits because they contain a value.
+// keptMetadata returns the labels and annotations for a Secret's manifest, and names those that it omits because they contain a value.
 func keptMetadata(secret *corev1.Secret) (kept v1beta1.SecretTemplateMetadata, omitted []string) {
-	kept = v1beta1.SecretTemplateMetadata{Labels: withoutMarks(secret.Labels), Annotations: withoutMarks(secret.Annotations)}
-	for _, key := range slices.Sorted(maps.Keys(kept.Annotations)) {
-		if containsValue(kept.Annotations[key], secret.Data) {
-			delete(kept.Annotations, key)
-			omitted = append(omitted, key)
+	keep := func(kind string, all map[string]string) map[string]string {
+		own := withoutMarks(all)
+		for _, key := range slices.Sorted(maps.Keys(own)) {
+			if !isCopySetting(key) && containsValue(own[key], secret) {
+				delete(own, key)
+				omitted = append(omitted, kind+" "+key)
+			}
 		}
+		return own
 	}
+
+	kept.Labels = keep("label", secret.Labels)
+	kept.Annotations = keep("annotation", secret.Annotations)
 	return kept, omitted
 }
+
+// isCopySetting reports whether an annotation controls copies in other namespaces. Omitting one could allow more of them.
+func isCopySetting(key string) bool { return hasAnyPrefix(key, []string{reflector, replicator}) }
 
 func withoutMarks(all map[string]string) map[string]string {
 	kept := maps.Clone(all)
@@ -96,18 +109,23 @@ func withoutMarks(all map[string]string) map[string]string {
 	return kept
 }
 
-// containsValue reports whether an annotation has one of the values, as it is or in base64. A copy of the whole manifest counts even if
+// containsValue reports whether a text has one of a Secret's values, as it is or in base64. A copy of the whole manifest counts even if
 // it is out of date, because it then has earlier values.
-func containsValue(annotation string, data map[string][]byte) bool {
-	if strings.Contains(annotation, `"data":`) || strings.Contains(annotation, `"stringData":`) {
+func containsValue(text string, secret *corev1.Secret) bool {
+	if strings.Contains(text, `"data":`) || strings.Contains(text, `"stringData":`) {
 		return true
 	}
 
-	for _, value := range data {
-		if len(value) < minTellingValue || len(value) > len(annotation) {
+	for _, value := range secret.Data {
+		trimmed := string(bytes.TrimSpace(value))
+		if len(trimmed) < minTellingValue || len(trimmed) > len(text) {
 			continue
 		}
-		if strings.Contains(annotation, string(value)) || strings.Contains(annotation, base64.RawStdEncoding.EncodeToString(value)) {
+		if isPublic := strings.Contains(fullName(secret), trimmed); isPublic { // such as a user named after the application
+			continue
+		}
+
+		if strings.Contains(text, trimmed) || strings.Contains(text, base64.RawStdEncoding.EncodeToString(value)) {
 			return true
 		}
 	}

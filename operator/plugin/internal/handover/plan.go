@@ -28,6 +28,8 @@ type adoption struct {
 	isHandedOver bool // an earlier run changed the owner
 }
 
+func (a *adoption) warn(text string) { a.warnings = append(a.warnings, text) }
+
 // plan decides what to do with each Secret. It changes nothing.
 func (r *adoptRun) plan(ctx context.Context) ([]*adoption, error) {
 	facts, err := takeSurvey(ctx, r.cluster, r.Namespace)
@@ -62,7 +64,7 @@ func (r *adoptRun) plan(ctx context.Context) ([]*adoption, error) {
 	return all, err
 }
 
-func (r *adoptRun) visitSecrets(ctx context.Context, visit func(*unstructured.Unstructured) error) error {
+func (r *adoptRun) visitSecrets(ctx context.Context, visit visitor) error {
 	if len(r.Names) == 0 {
 		return r.cluster.list(ctx, secrets, r.Namespace, visit)
 	}
@@ -102,9 +104,12 @@ func (r *adoptRun) planFromCluster(secret *corev1.Secret, facts *survey) *adopti
 	metadata, omitted := keptMetadata(secret)
 	a.spec = specFor(secret, metadata, r.store.path(secret), r.AuthRef)
 	a.oldManifest = facts.oldManifestOf(secret)
-	a.warnings = facts.warningsFor(secret)
-	for _, key := range omitted {
-		a.warnings = append(a.warnings, "its annotation "+key+" seems to contain a value, so the manifest omits it")
+
+	if isLonghornBackupCredential(secret) {
+		a.warn("Longhorn needs it to restore volumes, and Strongroom may run on one. Keep a copy outside the cluster")
+	}
+	for _, each := range omitted {
+		a.warn("its " + each + " seems to contain a value, so the manifest omits it")
 	}
 	return a
 }
@@ -136,7 +141,7 @@ func awaitsManifest(resource *v1beta1.VaultSecret) bool {
 
 func refuseTooLarge(secret *corev1.Secret) verdict {
 	if size := storedSize(secret.Data); size > maxSecretJSON {
-		return because(refused, "it has %d bytes as JSON, with binary values in base64, but the server stores at most %d", size, maxSecretJSON)
+		return because(refused, "it has %d bytes as JSON, but the server stores at most %d", size, maxSecretJSON)
 	}
 	return verdict{}
 }
@@ -144,20 +149,17 @@ func refuseTooLarge(secret *corev1.Secret) verdict {
 // checkDestination checks that the VaultSecret's name, its file and the path on the server are free, or have what this run would write.
 func (r *adoptRun) checkDestination(ctx context.Context, a *adoption) (err error) {
 	if a.isHandedOver {
+		if err := r.checkFile(a); err != nil { // the user may have edited it
+			a.warn(err.Error())
+		}
 		return nil
 	}
+
 	if err := a.checkResource(); err != nil {
 		return err
 	}
-
-	if r.Dir != "" {
-		file, err := manifestIn(r.Dir, a.secret, a.spec)
-		if err != nil {
-			return err
-		}
-		if err := file.check(); err != nil {
-			return err
-		}
+	if err := r.checkFile(a); err != nil {
+		return err
 	}
 
 	a.isStored, err = r.store.compare(ctx, a.secret)
@@ -165,6 +167,18 @@ func (r *adoptRun) checkDestination(ctx context.Context, a *adoption) (err error
 		return err
 	}
 	return r.store.checkCreate(ctx, a.secret)
+}
+
+func (r *adoptRun) checkFile(a *adoption) error {
+	if r.Dir == "" || a.oldManifest == "" {
+		return nil
+	}
+
+	file, err := manifestIn(r.Dir, a.secret, a.spec)
+	if err != nil {
+		return err
+	}
+	return file.check()
 }
 
 func (a *adoption) checkResource() error {

@@ -41,7 +41,7 @@ func Release(ctx context.Context, cluster *Cluster, options Options) error {
 			meter.finish(ctx, r.name(), "released", err)
 		})
 		if err != nil {
-			return fmt.Errorf("%w. Then remove the manifests of all the resources above from Git, because the next run lists only the rest", err)
+			return fmt.Errorf("%w. Then remove the manifests of all the resources above from Git, not only those that it lists", err)
 		}
 		run.printResult(all, leaving)
 	}

@@ -110,7 +110,7 @@ func (r *release) judge(isNamed bool) verdict {
 	// If anything applies such a manifest again, the operator takes the Secret back, and removing the manifest then deletes both.
 	takesBack := spec["overwrite"] == true || policy == v1beta1.DeletionDelete
 	if takesBack && !isRetained {
-		return because(stopped, "its manifest could take the Secret back: first set %s.deletionPolicy to Retain there, and apply it", r.targetField())
+		return because(stopped, "its manifest could take the Secret back: first apply it with %s.deletionPolicy: Retain", r.targetField())
 	}
 
 	if roles, _, _ := unstructured.NestedMap(r.resource.Object, "status", "staticRoles"); len(roles) > 0 && !isNamed {

@@ -1,6 +1,7 @@
 package handover
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -44,10 +45,10 @@ func (s *survey) judge(secret *corev1.Secret, isNamed bool) verdict {
 		}
 	}
 
-	if isNamed {
-		return verdict{}
+	if v := s.doubt(secret); v.outcome != proceed && !isNamed {
+		return v
 	}
-	return s.doubt(secret)
+	return s.stopForProducer(secret)
 }
 
 // skipOwn skips what the operator fills already. A Secret that outlived its VaultSecret still names it.
@@ -90,6 +91,8 @@ func recognizeRebuildNeed(secret *corev1.Secret) string {
 		return "SOPS"
 	case secret.Labels["sealedsecrets.bitnami.com/sealed-secrets-key"] != "":
 		return "Sealed Secrets"
+	case slices.Contains(keys, "1password-credentials.json"):
+		return "1Password Connect"
 	case slices.Contains(keys, "CRYPTO_KEY_VALUE"):
 		return "an encrypted Longhorn volume"
 	}
@@ -126,6 +129,8 @@ func (s *survey) skipOwned(secret *corev1.Secret) verdict {
 		return because(skipped, "cert-manager owns it")
 	case secret.Labels[managedByLabel] == "cloudnative-pg":
 		return because(skipped, "CloudNativePG owns it")
+	case secret.Annotations[reflector+"reflects"] != "", secret.Annotations[replicator+"replicate-from"] != "":
+		return because(skipped, "it is a copy of another Secret")
 	case secret.Annotations["argocd.argoproj.io/hook"] != "":
 		return because(skipped, "it is an Argo CD hook, which each sync replaces")
 	}
@@ -137,7 +142,7 @@ func (s *survey) skipOwned(secret *corev1.Secret) verdict {
 	return verdict{}
 }
 
-// isProducer reports whether an owner is an ExternalSecret or a SealedSecret. Their controllers do not take a Secret from another one.
+// isProducer reports whether an owner is an ExternalSecret or a SealedSecret.
 func isProducer(owner metav1.OwnerReference) bool {
 	switch groupOf(owner) + "/" + owner.Kind {
 	case externalSecretsGroup + "/ExternalSecret", sealedSecretsGroup + "/SealedSecret":
@@ -186,6 +191,26 @@ func (s *survey) skipProduced(secret *corev1.Secret) verdict {
 	return verdict{}
 }
 
+// stopForProducer stops at an ExternalSecret that would ignore the new owner. The handover makes it sync again, even with CreatedOnce.
+// A SealedSecret, and an ExternalSecret with the default policies, leave another owner's Secret alone.
+func (s *survey) stopForProducer(secret *corev1.Secret) verdict {
+	isExternal := secret.Labels["reconcile.external-secrets.io/managed"] != "" ||
+		slices.ContainsFunc(secret.OwnerReferences, func(owner metav1.OwnerReference) bool { return groupOf(owner) == externalSecretsGroup })
+	if isExternal && slices.Contains(s.forbidden, "externalsecrets") {
+		return because(stopped, "you may not list externalsecrets, which shows whether its ExternalSecret would keep writing it")
+	}
+
+	for _, producer := range s.producers[fullName(secret)] {
+		switch {
+		case field(producer.Object, "spec", "target", "creationPolicy") == "Orphan":
+			return because(stopped, "%s would keep writing it: first set its target.creationPolicy to Owner", describe(producer))
+		case field(producer.Object, "spec", "target", "deletionPolicy") == "Delete":
+			return because(stopped, "%s could still delete it: first set its target.deletionPolicy to Retain", describe(producer))
+		}
+	}
+	return verdict{}
+}
+
 func usesGenerator(producer *unstructured.Unstructured) bool {
 	for _, list := range []string{"data", "dataFrom"} {
 		entries, _, _ := unstructured.NestedSlice(producer.Object, "spec", list)
@@ -206,6 +231,12 @@ func (s *survey) doubt(secret *corev1.Secret) verdict {
 	if component := s.hosts[secret.Namespace]; component != "" {
 		return because(doubtful, "%s runs in its namespace, so a rebuild may need it first", component)
 	}
+	if user := cmp.Or(s.usedBy[fullName(secret)], s.usedBy["/"+secret.Name]); user != "" {
+		return because(doubtful, "%s uses it, so a rebuild may need it first", user)
+	}
+	if hasCopies(secret) {
+		return because(doubtful, "it is copied to other namespaces, where a rebuild may need it first")
+	}
 
 	for _, producer := range s.producers[fullName(secret)] {
 		if release, found := helmReleaseOf(producer); found {
@@ -225,6 +256,10 @@ func (s *survey) doubt(secret *corev1.Secret) verdict {
 	return verdict{}
 }
 
+func hasCopies(secret *corev1.Secret) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(secret.Annotations)), isCopySetting)
+}
+
 func hasKustomizeHash(name string) bool {
 	const length, alphabet = 10, "2456789bcdfghkmt"
 	suffix := name[strings.LastIndex(name, "-")+1:]
@@ -235,7 +270,8 @@ func hasKustomizeHash(name string) bool {
 var manifestWriters = []string{
 	"kubectl", "k9s", "before-first-apply",
 	"argocd-controller", "argocd-application-controller", "kustomize-controller",
-	operatorManager, // before a release
+	"externalsecrets.external-secrets.io/", // whose ExternalSecret is gone
+	operatorManager,                        // before a release
 }
 
 // unknownWriter names another writer of the Secret's data. Many controllers set no owner reference, and this is their only trace.
@@ -246,21 +282,6 @@ func unknownWriter(secret *corev1.Secret) string {
 		}
 	}
 	return ""
-}
-
-// warningsFor returns what to know before adopting a Secret.
-func (s *survey) warningsFor(secret *corev1.Secret) []string {
-	var warnings []string
-	if isLonghornBackupCredential(secret) {
-		warnings = append(warnings, "Longhorn needs it to restore volumes. Keep a copy outside the cluster, because Strongroom may run on one of them")
-	}
-
-	for _, producer := range s.producers[fullName(secret)] {
-		if field(producer.Object, "spec", "target", "deletionPolicy") == "Delete" {
-			warnings = append(warnings, "its ExternalSecret deletes it if the old source disappears. Remove the ExternalSecret before that source")
-		}
-	}
-	return warnings
 }
 
 func isLonghornBackupCredential(secret *corev1.Secret) bool {

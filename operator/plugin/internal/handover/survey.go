@@ -3,6 +3,7 @@ package handover
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ type survey struct {
 	resources map[string]*v1beta1.VaultSecret         // by their own name
 	producers map[string][]*unstructured.Unstructured // ExternalSecrets and SealedSecrets, by their Secret
 	neededBy  map[string]string                       // what needs a Secret before Strongroom runs
+	usedBy    map[string]string                       // what might; a cluster-wide user's reference has no namespace
 	hosts     map[string]string                       // by namespace: the component there that must run before secrets can sync
 
 	forbidden []string // the resources that the caller may not list
@@ -52,7 +54,10 @@ func surveyedResources() []surveyed {
 		{resource: of(fluxSourceGroup, "ocirepositories"), add: (*survey).addReferences},
 		{resource: of(fluxSourceGroup, "helmrepositories"), add: (*survey).addReferences},
 		{resource: of(fluxSourceGroup, "buckets"), add: (*survey).addReferences},
-		{resource: of("kustomize.toolkit.fluxcd.io", "kustomizations"), add: (*survey).addReferences},
+		{resource: of("kustomize.toolkit.fluxcd.io", "kustomizations"), add: (*survey).addKustomization},
+		{resource: of("helm.toolkit.fluxcd.io", "helmreleases"), add: (*survey).addHelmRelease},
+		{resource: of("cert-manager.io", "issuers"), add: (*survey).addIssuer},
+		{resource: of("cert-manager.io", "clusterissuers"), isCluster: true, add: (*survey).addIssuer},
 
 		// External Secrets keeps producing the Secrets that are refused here, so a rebuild needs its credentials too.
 		{resource: of(externalSecretsGroup, "secretstores"), add: (*survey).addReferences},
@@ -65,6 +70,7 @@ func takeSurvey(ctx context.Context, cluster *Cluster, namespace string) (*surve
 		resources: map[string]*v1beta1.VaultSecret{},
 		producers: map[string][]*unstructured.Unstructured{},
 		neededBy:  map[string]string{},
+		usedBy:    map[string]string{},
 		hosts:     map[string]string{},
 	}
 	if err := cluster.list(ctx, vaultSecrets, namespace, s.addResource); err != nil {
@@ -109,6 +115,45 @@ func (s *survey) addReferences(object *unstructured.Unstructured) error {
 		s.neededBy[secret] = describe(object)
 	}
 	return nil
+}
+
+func (s *survey) addKustomization(object *unstructured.Unstructured) error {
+	for _, secret := range secretsInList(object, "spec", "postBuild", "substituteFrom") {
+		s.usedBy[secret] = describe(object)
+	}
+	return s.addReferences(object)
+}
+
+func (s *survey) addHelmRelease(object *unstructured.Unstructured) error {
+	chart := cmp.Or(field(object.Object, "spec", "chart", "spec", "chart"), field(object.Object, "spec", "chartRef", "name"))
+	if name := path.Base(chart); name != "vault" && name != "vault-secrets-operator" {
+		return nil
+	}
+
+	for _, secret := range secretsInList(object, "spec", "valuesFrom") {
+		s.neededBy[secret] = describe(object)
+	}
+	return nil
+}
+
+// addIssuer notes the Secrets of an issuer, which may sign the server's certificate.
+func (s *survey) addIssuer(object *unstructured.Unstructured) error {
+	for _, secret := range referencedSecrets(object.Object["spec"], object.GetNamespace(), false) {
+		s.usedBy[secret] = describe(object)
+	}
+	return nil
+}
+
+// secretsInList returns NAMESPACE/NAME of the Secrets in a list of references that have a kind.
+func secretsInList(object *unstructured.Unstructured, fields ...string) []string {
+	var found []string
+	references, _, _ := unstructured.NestedSlice(object.Object, fields...)
+	for _, each := range references {
+		if reference, _ := each.(map[string]any); reference["kind"] == "Secret" {
+			found = append(found, object.GetNamespace()+"/"+field(reference, "name"))
+		}
+	}
+	return found
 }
 
 func (s *survey) addPod(pod *unstructured.Unstructured) error {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -32,7 +33,11 @@ func openStore(ctx context.Context, client *vault.Client, mount string) (*kvStor
 	mount = strings.Trim(mount, "/")
 	info, err := client.Logical().ReadWithContext(ctx, "sys/internal/ui/mounts/"+mount)
 	if err != nil {
-		return nil, fmt.Errorf("look up the mount %s/ at %s: %s. Check that it exists, and that you are logged in", mount, client.Address(), serverError(err))
+		reason := serverError(err)
+		if response, ok := errors.AsType[*vault.ResponseError](err); ok && response.StatusCode == http.StatusForbidden {
+			reason += ". Check that it exists, and that you are logged in"
+		}
+		return nil, fmt.Errorf("look up the mount %s/ at %s: %s", mount, client.Address(), reason)
 	}
 
 	isKV2 := info != nil && field(info.Data, "path") == mount+"/" && field(info.Data, "options", "version") == "2"
@@ -96,13 +101,13 @@ func (s *kvStore) compare(ctx context.Context, secret *corev1.Secret) (isStored 
 
 	stored, isCurrent := response.Data["data"].(map[string]any)
 	if !isCurrent {
-		return false, fmt.Errorf("%s has a deleted version, which adopt does not replace: write the Secret's values there, or remove its metadata", s.path(secret))
+		return false, fmt.Errorf("%s has a deleted version: if you no longer need it, delete that path's metadata", s.path(secret))
 	}
 
 	values, _ := encodeValues(secret.Data)
 	isEqual := func(ours string, theirs any) bool { return ours == fmt.Sprint(theirs) } // a number or a boolean syncs as its text
 	if keys := differingKeys(values, stored, isEqual); len(keys) > 0 {
-		return false, fmt.Errorf("%s has different data in %q: make the two equal, or move that secret away", s.path(secret), keys)
+		return false, fmt.Errorf("%s has different data in %q: correct it, or move it with `vault kv mv`", s.path(secret), keys)
 	}
 	return true, nil
 }
