@@ -296,4 +296,5 @@ func TestRecoverKeepsSpacesInItsSource(t *testing.T) {
 
 	s.exits(2, "recover -recursive -overwrite -from=secret/s secret/d", "ends with a space")
 	s.ok("kv get -field=v secret/d/web", `\Agood\z`)
+	s.exits(2, "recover -recursive -format=json -from=secret/s secret/d", `"outcome": "failed"`)
 }

@@ -72,6 +72,10 @@ func (s snapshotSearch) searchAndRecover(ctx context.Context) error {
 		return s.finishReport(err)
 	}
 
+	if len(s.report) > 0 { // it has only paths that no snapshot could recover
+		return s.finishReport(nil)
+	}
+
 	advice := "Check the path"
 	if !s.options.recursive {
 		advice += ". If it is a folder, add -recursive"
