@@ -16,6 +16,7 @@ import (
 	"text/tabwriter"
 
 	vault "github.com/hashicorp/vault/api"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/strongroom/strongroom/usertext"
@@ -60,10 +61,40 @@ func diff(ctx context.Context, c *call) error {
 	if err != nil {
 		return fmt.Errorf("read Secret %s: %w", target(object), err)
 	}
-	if err := c.compare(object, source, held); err != nil || len(missing) == 0 {
+	if err := c.compare(object, source, held); err != nil {
 		return err
 	}
-	return errSaid
+	if len(missing) > 0 {
+		return errSaid
+	}
+	return c.checkReplacement(ctx, object)
+}
+
+// checkReplacement fails if the operator would delete and recreate the Secret, because it differs in a field that cannot change.
+func (c *call) checkReplacement(ctx context.Context, object *unstructured.Unstructured) error {
+	spec, _, _ := unstructured.NestedMap(object.Object, "spec", "target")
+	wantType := text(spec, "template", "type")
+	if object.GetKind() != "VaultSecret" {
+		spec, _, _ = unstructured.NestedMap(object.Object, "spec", "destination")
+		wantType = text(spec, "type")
+		if spec["create"] != true {
+			return nil
+		}
+	}
+
+	live, err := c.kube.Resource(core("secrets")).Namespace(object.GetNamespace()).Get(ctx, target(object), metav1.GetOptions{})
+	if err != nil {
+		return fmt.Errorf("read Secret %s: %w", target(object), err)
+	}
+
+	const consequence = "so the operator would replace the Secret"
+	if liveType := text(live.Object, "type"); liveType != cmp.Or(wantType, "Opaque") {
+		return fmt.Errorf("the resource does not set the type %q, %s", liveType, consequence)
+	}
+	if live.Object["immutable"] == true && spec["immutable"] != true {
+		return fmt.Errorf("the resource does not set immutable, %s", consequence)
+	}
+	return nil
 }
 
 // reader is a client with the caller's own token where the environment has one (VAULT_TOKEN, with VAULT_ADDR or --address,
@@ -169,6 +200,12 @@ func (p part) add(to map[string][]byte, data map[string]any) error {
 	if p.name == "" {
 		return fmt.Errorf("diff does not support sources[].find: use the sync command instead")
 	}
+	for _, key := range p.base64Keys {
+		if _, found := data[key]; !found {
+			return fmt.Errorf("%s has no key %q: correct base64Keys", p.name, key)
+		}
+	}
+
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		in, err := matches(p.includes, key)
 		if err != nil {
@@ -191,6 +228,9 @@ func (p part) add(to map[string][]byte, data map[string]any) error {
 			name = pattern.ReplaceAllString(name, text(rule, "replacement"))
 		}
 
+		if _, isTaken := to[name]; isTaken {
+			return fmt.Errorf("the sources provide the key %q twice, which the operator refuses: exclude or rename one", name)
+		}
 		to[name], err = p.render(key, data[key])
 		if err != nil {
 			return err
@@ -265,6 +305,8 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 	}
 
 	templates := templatedKeys(object)
+	shared, _, _ := unstructured.NestedSlice(object.Object, "spec", "destination", "transformation", "transformationRefs")
+
 	table := tabwriter.NewWriter(c.Stdout, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(table, "KEY\tSOURCE\tSECRET\t")
 	differ := 0
@@ -277,8 +319,9 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 		isTemplate := slices.Contains(templates, name)
 		isRendered := isTemplate && !isEqual && !isPlainCopy(object, name)
 		isUnused := len(templates) > 0 && !isTemplate
+		isInput := isUnused && inSource && !inSecret
+		mayBeShared := len(shared) > 0 && inSource != inSecret
 		isDropped := isUnused && inSecret && object.GetKind() == "VaultSecret" // with templates, it writes no other key
-		isInput := isUnused && inSource != inSecret
 
 		word, isDifferent := "same", true
 		switch {
@@ -286,7 +329,7 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 			word = "only in the Secret: no template has it"
 		case name == "_raw" && !inSource:
 			word, isDifferent = "the server's full response", false
-		case isRendered, isInput:
+		case isRendered, isInput, mayBeShared:
 			word, isDifferent = "by template, not compared", false
 		case !inSource:
 			word = "only in the Secret"

@@ -34,6 +34,10 @@ func (m *migration) external(each object) {
 		comments = append(comments, "CHECK the store, which is not among the inputs: this manifest works only if its provider is vault")
 	}
 
+	if policy := text(spec, "refreshPolicy"); policy != "" && policy != "Periodic" {
+		comments = append(comments, "NOT CARRIED OVER: refreshPolicy "+policy+": a VaultSecret always keeps its Secret in sync")
+	}
+
 	ours := object{"vaultAuthRef": reference}
 	switch interval := text(spec, "refreshInterval"); {
 	case strings.TrimRight(interval, "0hms") == "" && interval != "":
@@ -50,18 +54,21 @@ func (m *migration) external(each object) {
 		comments = append(comments, "CHECK spec.sources: a VaultSecret can have at most 16 sources; split this resource into several VaultSecrets")
 	}
 
+	policy := text(spec, "target", "creationPolicy")
 	advice := m.switchAdvice(namespace, name)
 	if isInexact := len(comments) > 0; isInexact {
 		advice = []string{
 			"ExternalSecret " + name + ". This manifest may not produce the same Secret, so check each point below.",
-			"Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:",
-			m.adoptCommand(namespace, secret),
+			"Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan.",
+		}
+		if policy != "Merge" && policy != "None" { // adopt skips those
+			advice = append(advice, "To keep the Secret's bytes, use this instead:", m.adoptCommand(namespace, secret))
 		}
 	}
 
 	// Nothing else keeps the operator from taking an unowned Secret before the comparison.
 	manifest := made("VaultSecret", namespace, name, ours)
-	if policy := text(spec, "target", "creationPolicy"); policy != "" && policy != "Owner" {
+	if policy != "" && policy != "Owner" {
 		manifest["metadata"].(object)["annotations"] = object{dryRun: "true"}
 		comments = append(comments, "CHECK the annotation "+dryRun+": remove it once the ExternalSecret is gone, to start the sync")
 	}

@@ -103,7 +103,12 @@ func testReleaseOthers(t *testing.T, w *world) {
 		static + "destination: {name: static, create: true}}, metadata: {name: static}}",
 		static + "destination: {name: filled}}, metadata: {name: filled}}",
 	}, "\n---\n"))
-	for name, target := range map[string]string{"overwrites": "overwrite: true", "deletes": "deletionPolicy: Delete", "frozen": "", "renamed": ""} {
+	for name, target := range map[string]string{
+		"overwrites": "overwrite: true, deletionPolicy: Retain",
+		"deletes":    "deletionPolicy: Delete",
+		"frozen":     "overwrite: true",
+		"renamed":    "",
+	} {
 		w.apply(t, "test", namespace, vaultSecret(name, source+"target: {name: "+name+", "+target+"}"))
 	}
 	w.kubectl(t, "", "wait", "-n", namespace, "--for=condition=Ready", "vaultsecrets,vaultstaticsecrets", "--all")
@@ -121,7 +126,7 @@ func testReleaseOthers(t *testing.T, w *world) {
 	wantLine(t, output, "VaultSecret others/copied", "Secret others/copied, Secret receiver/copied")
 	wantLine(t, output, "VaultSecret others/conflict", "no Secret")
 	wantLine(t, section(output, "Skipped"), "VaultDynamicSecret others/user", "expire")
-	for name, advice := range map[string]string{"overwrites": "Retain", "deletes": "Retain", "frozen": "target.immutable"} {
+	for name, advice := range map[string]string{"overwrites": "target.overwrite", "deletes": "target.deletionPolicy", "frozen": "target.immutable"} {
 		wantLine(t, section(output, "Stopped"), "VaultSecret others/"+name, advice)
 	}
 
@@ -171,6 +176,12 @@ func testBase64Keys(t *testing.T, w *world) {
 
 	w.apply(t, "test", namespace, vaultSecret("typo", "source: {"+kv+", base64Keys: [kye]}, target: {name: typo}"))
 	wantLine(t, w.run(t, 1, "sync", "typo", "-n", namespace), "TemplateError", `no key "kye"`)
+	wantLine(t, w.run(t, 1, "diff", "typo", "-n", namespace), `no key "kye"`)
+
+	w.apply(t, "test", namespace, vaultSecret("twice", "sources: [{"+kv+"}, {"+kv+"}], target: {name: field}"))
+	wantLine(t, w.run(t, 1, "diff", "twice", "-n", namespace), "twice, which the operator refuses")
+	w.apply(t, "test", namespace, vaultSecret("typed", "source: {"+kv+", base64Keys: [key]}, target: {name: field, template: {type: a/b}}"))
+	wantLine(t, w.run(t, 1, "diff", "typed", "-n", namespace), `the type "Opaque"`, "would replace")
 
 	// A template that only copies its key is still compared.
 	w.kubectl(t, "", "annotate", "vaultsecret/template", "-n", namespace, "secrets.hashicorp.com/dry-run=true")

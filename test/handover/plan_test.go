@@ -236,8 +236,9 @@ func testStopped(t *testing.T, w *world) {
 func testValuesInMetadata(t *testing.T, w *world) {
 	namespace, dir := w.namespace(t, "grafana"), t.TempDir()
 	secret := newSecret(namespace, "db")
-	secret.Data = map[string][]byte{"password": []byte(canary + "\n"), "user": []byte("grafana"), "database": []byte("metrics")}
-	secret.Labels = map[string]string{"token": canary, "app": "grafana"}
+	secret.Data = map[string][]byte{"password": []byte(canary + "\n"), "org": []byte("grafana"), "scope": []byte("metrics")}
+	secret.Data["DB_USER"] = []byte("postgres")
+	secret.Labels = map[string]string{"token": canary, "app": "grafana", "engine": "postgresql"}
 	secret.Annotations = map[string]string{
 		"note":    "it is " + canary,
 		"encoded": base64.StdEncoding.EncodeToString(secret.Data["password"]),
@@ -252,6 +253,7 @@ func testValuesInMetadata(t *testing.T, w *world) {
 
 	manifest := readManifests(t, dir)
 	wantLine(t, manifest, "app: grafana")
+	wantLine(t, manifest, "engine: postgresql")
 	wantLine(t, manifest, "reflection-allowed-namespaces: metrics")
 }
 

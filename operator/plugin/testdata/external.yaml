@@ -61,6 +61,7 @@ kind: ExternalSecret
 metadata: {name: once, namespace: shop}
 spec:
   refreshInterval: 0s
+  refreshPolicy: CreatedOnce
   secretStoreRef: {kind: ClusterSecretStore, name: shared}
   target: {creationPolicy: Merge, deletionPolicy: Delete}
   dataFrom: [{extract: {key: a/b}}]

@@ -62,7 +62,8 @@ spec:
 # SecretStore cloud was skipped: its provider is not vault
 ---
 # ExternalSecret app. This manifest may not produce the same Secret, so check each point below.
-# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:
+# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan.
+# To keep the Secret's bytes, use this instead:
 #   kubectl strongroom adopt app-secret -n shop
 # CHECK property pass.word of secret/data/shop/db: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'
 # NOT CARRIED OVER: key all held the whole secret secret/shop/whole as JSON; to keep this key, define it with the template '{{ toJson .Secrets }}'
@@ -124,8 +125,8 @@ spec:
   vaultAuthRef: vault
 ---
 # ExternalSecret once. This manifest may not produce the same Secret, so check each point below.
-# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan. To keep the Secret's bytes, use this instead:
-#   kubectl strongroom adopt once -n shop
+# Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan.
+# NOT CARRIED OVER: refreshPolicy CreatedOnce: a VaultSecret always keeps its Secret in sync
 # NOT CARRIED OVER: refreshInterval 0s: a VaultSecret always keeps its Secret in sync
 # NOT CARRIED OVER: creationPolicy Merge: a VaultSecret always manages every key of its target Secret
 # NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem

@@ -116,12 +116,12 @@ func containsValue(text string, secret *corev1.Secret) bool {
 		return true
 	}
 
-	for _, value := range secret.Data {
+	for key, value := range secret.Data {
 		trimmed := string(bytes.TrimSpace(value))
 		if len(trimmed) < minTellingValue || len(trimmed) > len(text) {
 			continue
 		}
-		if isPublic := strings.Contains(fullName(secret), trimmed); isPublic { // such as a user named after the application
+		if isDescriptiveKey(key) || strings.Contains(fullName(secret), trimmed) {
 			continue
 		}
 
@@ -130,4 +130,10 @@ func containsValue(text string, secret *corev1.Secret) bool {
 		}
 	}
 	return false
+}
+
+// isDescriptiveKey reports whether a key names something, as username does. Its value is often in a label too, as with postgres.
+func isDescriptiveKey(key string) bool {
+	hasSuffix := func(suffix string) bool { return strings.HasSuffix(strings.ToLower(key), suffix) }
+	return slices.ContainsFunc([]string{"user", "name", "host", "database", "_db", "type"}, hasSuffix)
 }

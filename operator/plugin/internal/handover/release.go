@@ -73,7 +73,7 @@ func (run *releaseRun) retain(ctx context.Context, r *release) error {
 		return nil
 	}
 
-	patch := fmt.Appendf(nil, `{"spec": {%q: {"deletionPolicy": %q, "overwrite": null}}}`, r.targetField(), v1beta1.DeletionRetain)
+	patch := fmt.Appendf(nil, `{"spec": {%q: {"deletionPolicy": %q}}}`, r.targetField(), v1beta1.DeletionRetain)
 	resources := run.cluster.in(r.kind, r.resource.GetNamespace())
 	patched, err := resources.Patch(ctx, r.resource.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: guardManager})
 	if err != nil {

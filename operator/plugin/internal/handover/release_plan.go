@@ -88,6 +88,8 @@ func (run *releaseRun) plan(ctx context.Context) ([]*release, error) {
 	err := forEach(ctx, having(all, proceed), func(r *release) {
 		if err := run.findTargets(ctx, r); err != nil {
 			r.stop(err)
+		} else if err := r.checkManifest(); err != nil { // second, because its advice is a change of the spec
+			r.stop(err)
 		}
 	})
 	return all, err
@@ -95,8 +97,7 @@ func (run *releaseRun) plan(ctx context.Context) ([]*release, error) {
 
 func (r *release) judge(isNamed bool) verdict {
 	spec := r.targetSpec()
-	policy := v1beta1.DeletionPolicy(field(spec, "deletionPolicy"))
-	isRetained := policy == v1beta1.DeletionRetain
+	isRetained := field(spec, "deletionPolicy") == string(v1beta1.DeletionRetain)
 
 	switch kind := r.resource.GetKind(); {
 	case kind == "VaultDynamicSecret", kind == "VaultPKISecret":
@@ -105,12 +106,6 @@ func (r *release) judge(isNamed bool) verdict {
 		return because(skipped, "an interrupted adopt left it, and you can delete it")
 	case r.resource.GetDeletionTimestamp() != nil && !isRetained: // with Retain, it may be from an interrupted run
 		return because(skipped, "it is being deleted")
-	}
-
-	// If anything applies such a manifest again, the operator takes the Secret back, and removing the manifest then deletes both.
-	takesBack := spec["overwrite"] == true || policy == v1beta1.DeletionDelete
-	if takesBack && !isRetained {
-		return because(stopped, "its manifest could take the Secret back: first apply it with %s.deletionPolicy: Retain", r.targetField())
 	}
 
 	if roles, _, _ := unstructured.NestedMap(r.resource.Object, "status", "staticRoles"); len(roles) > 0 && !isNamed {
@@ -146,6 +141,19 @@ func (run *releaseRun) findTargets(ctx context.Context, r *release) error {
 			}
 			r.targets = append(r.targets, target)
 		}
+	}
+	return nil
+}
+
+// checkManifest fails if applying the resource's manifest again would undo the release. Removing the manifest would then delete the Secret.
+func (r *release) checkManifest() error {
+	const advice = "its manifest could take the Secret back: first remove %s.%s from it, and apply it"
+	spec := r.targetSpec()
+	switch {
+	case spec["overwrite"] == true:
+		return fmt.Errorf(advice, r.targetField(), "overwrite")
+	case spec["deletionPolicy"] == string(v1beta1.DeletionDelete):
+		return fmt.Errorf(advice, r.targetField(), "deletionPolicy")
 	}
 	return nil
 }

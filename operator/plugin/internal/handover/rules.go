@@ -201,9 +201,11 @@ func (s *survey) stopForProducer(secret *corev1.Secret) verdict {
 	}
 
 	for _, producer := range s.producers[fullName(secret)] {
-		switch {
-		case field(producer.Object, "spec", "target", "creationPolicy") == "Orphan":
-			return because(stopped, "%s would keep writing it: first set its target.creationPolicy to Owner", describe(producer))
+		switch isOrphaning := field(producer.Object, "spec", "target", "creationPolicy") == "Orphan"; {
+		case isOrphaning && len(secret.OwnerReferences) > 0:
+			return because(stopped, "%s has not applied its creationPolicy yet: check its status", describe(producer))
+		case isOrphaning:
+			return because(stopped, "%s would keep writing it: first remove that resource, which leaves the Secret", describe(producer))
 		case field(producer.Object, "spec", "target", "deletionPolicy") == "Delete":
 			return because(stopped, "%s could still delete it: first set its target.deletionPolicy to Retain", describe(producer))
 		}
