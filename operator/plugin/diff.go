@@ -201,7 +201,7 @@ func (p part) add(to map[string][]byte, data map[string]any) error {
 		return fmt.Errorf("diff does not support sources[].find: use the sync command instead")
 	}
 	for _, key := range p.base64Keys {
-		if _, found := data[key]; !found {
+		if _, found := data[key]; !found && data != nil { // the table shows a missing source
 			return fmt.Errorf("%s has no key %q: correct base64Keys", p.name, key)
 		}
 	}
@@ -306,6 +306,8 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 
 	templates := templatedKeys(object)
 	shared, _, _ := unstructured.NestedSlice(object.Object, "spec", "destination", "transformation", "transformationRefs")
+	excludesRaw, _, _ := unstructured.NestedBool(object.Object, "spec", "destination", "transformation", "excludeRaw")
+	writesRaw := object.GetKind() != "VaultSecret" && !excludesRaw
 
 	table := tabwriter.NewWriter(c.Stdout, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(table, "KEY\tSOURCE\tSECRET\t")
@@ -320,14 +322,14 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 		isRendered := isTemplate && !isEqual && !isPlainCopy(object, name)
 		isUnused := len(templates) > 0 && !isTemplate
 		isInput := isUnused && inSource && !inSecret
-		mayBeShared := len(shared) > 0 && inSource != inSecret
+		mayBeShared := len(shared) > 0 && isUnused && !inSource
 		isDropped := isUnused && inSecret && object.GetKind() == "VaultSecret" // with templates, it writes no other key
 
 		word, isDifferent := "same", true
 		switch {
 		case isDropped:
 			word = "only in the Secret: no template has it"
-		case name == "_raw" && !inSource:
+		case name == "_raw" && !inSource && writesRaw:
 			word, isDifferent = "the server's full response", false
 		case isRendered, isInput, mayBeShared:
 			word, isDifferent = "by template, not compared", false

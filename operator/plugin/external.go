@@ -266,7 +266,7 @@ func aim(spec object, name string) (object, []string) {
 	case "Orphan":
 		target["deletionPolicy"] = "Retain"
 	case "Merge", "None":
-		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret always manages every key of its target Secret")
+		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret deletes every other key of its Secret; run `kubectl strongroom diff` first")
 	}
 	if policy := text(from, "deletionPolicy"); policy == "Delete" || policy == "Merge" {
 		comments = append(comments, "NOT CARRIED OVER: deletionPolicy "+policy+": if the source is deleted, the Secret keeps its last values and the status reports the problem")

@@ -238,8 +238,10 @@ func testValuesInMetadata(t *testing.T, w *world) {
 	secret := newSecret(namespace, "db")
 	secret.Data = map[string][]byte{"password": []byte(canary + "\n"), "org": []byte("grafana"), "scope": []byte("metrics")}
 	secret.Data["DB_USER"] = []byte("postgres")
+	secret.Data["DATABASE"] = []byte("pg://user:word@db")
 	secret.Labels = map[string]string{"token": canary, "app": "grafana", "engine": "postgresql"}
 	secret.Annotations = map[string]string{
+		"url":     "pg://user:word@db",
 		"note":    "it is " + canary,
 		"encoded": base64.StdEncoding.EncodeToString(secret.Data["password"]),
 		"reflector.v1.k8s.emberstack.com/reflection-allowed-namespaces": "metrics",
@@ -247,7 +249,7 @@ func testValuesInMetadata(t *testing.T, w *world) {
 	w.create(t, secret)
 
 	output := w.run(t, 0, "adopt", "-n", namespace, "-apply", "-o", dir, "db")
-	for _, omitted := range []string{"label token", "annotation note", "annotation encoded"} {
+	for _, omitted := range []string{"label token", "annotation note", "annotation encoded", "annotation url"} {
 		wantLine(t, section(output, "Warnings"), omitted)
 	}
 

@@ -128,7 +128,7 @@ spec:
 # Deleting the ExternalSecret can delete its Secret, unless you pass --cascade=orphan.
 # NOT CARRIED OVER: refreshPolicy CreatedOnce: a VaultSecret always keeps its Secret in sync
 # NOT CARRIED OVER: refreshInterval 0s: a VaultSecret always keeps its Secret in sync
-# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret always manages every key of its target Secret
+# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret deletes every other key of its Secret; run `kubectl strongroom diff` first
 # NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem
 # CHECK the annotation secrets.hashicorp.com/dry-run: remove it once the ExternalSecret is gone, to start the sync
 apiVersion: secrets.hashicorp.com/v1beta1

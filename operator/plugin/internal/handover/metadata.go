@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
@@ -121,7 +122,8 @@ func containsValue(text string, secret *corev1.Secret) bool {
 		if len(trimmed) < minTellingValue || len(trimmed) > len(text) {
 			continue
 		}
-		if isDescriptiveKey(key) || strings.Contains(fullName(secret), trimmed) {
+		isName := isDescriptiveKey(key) && len(validation.IsValidLabelValue(trimmed)) == 0 // not a URL, which may have a password
+		if isName || strings.Contains(fullName(secret), trimmed) {
 			continue
 		}
 

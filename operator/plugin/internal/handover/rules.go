@@ -204,6 +204,8 @@ func (s *survey) stopForProducer(secret *corev1.Secret) verdict {
 		switch isOrphaning := field(producer.Object, "spec", "target", "creationPolicy") == "Orphan"; {
 		case isOrphaning && len(secret.OwnerReferences) > 0:
 			return because(stopped, "%s has not applied its creationPolicy yet: check its status", describe(producer))
+		case isOrphaning && len(argoGuards(secret)) > 0: // without an owner, Argo CD could prune it along with that resource
+			return because(stopped, "%s would keep writing it: first set its target.creationPolicy to Owner, which syncs once more", describe(producer))
 		case isOrphaning:
 			return because(stopped, "%s would keep writing it: first remove that resource, which leaves the Secret", describe(producer))
 		case field(producer.Object, "spec", "target", "deletionPolicy") == "Delete":
