@@ -146,7 +146,6 @@ type KVSource struct {
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path) ? 1 : 0) == 1",message="set exactly one of kv, find and path"
 // +kubebuilder:validation:XValidation:rule="!has(self.generate) || has(self.kv)",message="generate works only with kv, not with find or path"
-// +kubebuilder:validation:XValidation:rule="!has(self.base64Keys) || has(self.kv)",message="base64Keys works only with kv, not with find or path"
 type VaultSecretPart struct {
 	// Name lets templates refer to this source, as in {{ .Sources.NAME.KEY }}.
 	// +optional

@@ -405,8 +405,6 @@ spec:
                       ? 1 : 0) == 1'
                   - message: generate works only with kv, not with find or path
                     rule: '!has(self.generate) || has(self.kv)'
-                  - message: base64Keys works only with kv, not with find or path
-                    rule: '!has(self.base64Keys) || has(self.kv)'
                 maxItems: 16
                 minItems: 1
                 type: array

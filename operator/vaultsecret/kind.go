@@ -227,6 +227,8 @@ func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.V
 	case part.KV != nil:
 		secret, err := k.readKV(ctx, login, *part.KV, part.Base64Keys, known)
 		return []*source.Secret{secret}, err
+	case len(part.Base64Keys) > 0:
+		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "base64Keys works only with kv, not with find or path")
 	case part.Path != "":
 		secret, err := k.Source.ReadPath(ctx, login, part.Path)
 		return []*source.Secret{secret}, err

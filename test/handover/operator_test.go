@@ -178,6 +178,9 @@ func testBase64Keys(t *testing.T, w *world) {
 	wantLine(t, w.run(t, 1, "sync", "typo", "-n", namespace), "TemplateError", `no key "kye"`)
 	wantLine(t, w.run(t, 1, "diff", "typo", "-n", namespace), `no key "kye"`)
 
+	w.apply(t, "test", namespace, vaultSecret("found", "sources: [{find: {path: secret/apps/binary}, base64Keys: [key]}], target: {name: found}"))
+	wantLine(t, w.run(t, 1, "sync", "found", "-n", namespace), "InvalidSpec", "only with kv")
+
 	w.apply(t, "test", namespace, vaultSecret("twice", "sources: [{"+kv+"}, {"+kv+"}], target: {name: field}"))
 	wantLine(t, w.run(t, 1, "diff", "twice", "-n", namespace), "twice, which the operator refuses")
 	w.apply(t, "test", namespace, vaultSecret("typed", "source: {"+kv+", base64Keys: [key]}, target: {name: field, template: {type: a/b}}"))
