@@ -201,7 +201,10 @@ func (p part) add(to map[string][]byte, data map[string]any) error {
 		return fmt.Errorf("diff does not support sources[].find: use the sync command instead")
 	}
 	for _, key := range p.base64Keys {
-		if _, found := data[key]; !found && data != nil { // the table shows a missing source
+		if data == nil {
+			return fmt.Errorf("%s does not exist, or is deleted", p.name)
+		}
+		if _, found := data[key]; !found {
 			return fmt.Errorf("%s has no key %q: correct base64Keys", p.name, key)
 		}
 	}
@@ -319,7 +322,8 @@ func (c *call) compare(object *unstructured.Unstructured, source, held map[strin
 		theirs, inSecret := held[name]
 		isEqual := inSource && inSecret && hmac.Equal(ours, theirs)
 		isTemplate := slices.Contains(templates, name)
-		isRendered := isTemplate && !isEqual && !isPlainCopy(object, name)
+		isComparable := inSource && isPlainCopy(object, name) // a filter hides a key here, but not from templates
+		isRendered := isTemplate && !isEqual && !isComparable
 		isUnused := len(templates) > 0 && !isTemplate
 		isInput := isUnused && inSource && !inSecret
 		mayBeShared := len(shared) > 0 && isUnused && !inSource

@@ -186,6 +186,12 @@ func testBase64Keys(t *testing.T, w *world) {
 	w.apply(t, "test", namespace, vaultSecret("typed", "source: {"+kv+", base64Keys: [key]}, target: {name: field, template: {type: a/b}}"))
 	wantLine(t, w.run(t, 1, "diff", "typed", "-n", namespace), `the type "Opaque"`, "would replace")
 
+	w.apply(t, "test", namespace, `{apiVersion: secrets.hashicorp.com/v1beta1, kind: VaultStaticSecret, metadata: {name: filtered},
+spec: {mount: secret, type: kv-v2, path: apps/binary/db,
+  destination: {name: filtered, create: true, transformation: {excludes: [".*"], templates: {text: {text: "{{ .Secrets.text }}"}}}}}}`)
+	w.awaitSecret(t, namespace, "filtered", exists)
+	w.run(t, 0, "diff", "filtered", "-n", namespace)
+
 	// A template that only copies its key is still compared.
 	w.kubectl(t, "", "annotate", "vaultsecret/template", "-n", namespace, "secrets.hashicorp.com/dry-run=true")
 	w.run(t, 0, "sync", "template", "-n", namespace)

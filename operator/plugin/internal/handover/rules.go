@@ -205,7 +205,8 @@ func (s *survey) stopForProducer(secret *corev1.Secret) verdict {
 		case isOrphaning && len(secret.OwnerReferences) > 0:
 			return because(stopped, "%s has not applied its creationPolicy yet: check its status", describe(producer))
 		case isOrphaning && len(argoGuards(secret)) > 0: // without an owner, Argo CD could prune it along with that resource
-			return because(stopped, "%s would keep writing it: first set its target.creationPolicy to Owner, which syncs once more", describe(producer))
+			return because(stopped, "%s would keep writing it: first set its target.creationPolicy to Owner, "+
+				"which may sync its source's current values", describe(producer))
 		case isOrphaning:
 			return because(stopped, "%s would keep writing it: first remove that resource, which leaves the Secret", describe(producer))
 		case field(producer.Object, "spec", "target", "deletionPolicy") == "Delete":
