@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -103,8 +105,16 @@ func startForked(t *testing.T, release string) *forkedCluster {
 	c.must(c.forked.Terminate())
 
 	c.leader.Kill()
+	forkedTerm := max(c.lastElection(c.leader), c.lastElection(c.forked))
 	c.must(os.RemoveAll(c.leader.Data), os.Rename(image, c.leader.Data))
 	c.restartAndWrite(c.old)
+
+	// On a busy machine, the first history can need more elections. Its node would then depose the leader, which is another case.
+	for c.lastElection(c.leader) < forkedTerm {
+		c.old.Kill()
+		c.leader.Kill()
+		c.restartAndWrite(c.old)
+	}
 
 	c.must(c.forked.Restart(t.Context()))
 	return c
@@ -118,6 +128,20 @@ func (c *forkedCluster) restartAndWrite(partner *cluster.Node) {
 	client, err := c.leader.Client(c.Keys.Root)
 	c.must(err)
 	poll.Within(c.t, poll.Timeout, func() error { return client.Sys().PutPolicy(partner.Name, "# empty") })
+}
+
+// lastElection returns the term in which a node last stood for election, or 0.
+func (c *forkedCluster) lastElection(n *cluster.Node) int {
+	log, err := os.ReadFile(n.Log())
+	c.must(err)
+
+	elections := regexp.MustCompile(`(?:starting election|election won): term=(\d+)`).FindAllSubmatch(log, -1)
+	if len(elections) == 0 {
+		return 0
+	}
+	term, err := strconv.Atoi(string(elections[len(elections)-1][1]))
+	c.must(err)
+	return term
 }
 
 func (c *forkedCluster) hasSavedCopy(n *cluster.Node) bool {
