@@ -16,14 +16,18 @@ const (
 	Life = 3 * Period
 	// MaxBatch is how many entries a report may have.
 	MaxBatch = 1000
+	// settleTime is how long it takes until every operator has renewed, with their jitter.
+	settleTime = Period * 4 / 3
 
 	maxPaths     = 64
+	maxVersions  = 256
+	maxWorkloads = 200
 	maxInstances = 64 // of one reporter
 	maxText      = 128
 	maxName      = 253 // Kubernetes' own limit
 	maxPath      = 1024
-	// What an instance takes, an entry besides its texts, and each of its paths besides that, in bytes.
-	instanceCost, entryCost, pathCost = 1024, 400, 64
+	// Bytes of memory that each takes, besides its strings.
+	instanceCost, entryCost, pathCost, workloadCost = 1024, 480, 64, 96
 )
 
 // Limits bound the memory that is taken, in bytes.
@@ -41,6 +45,20 @@ type Entry struct {
 	State     string   `json:"state"`   // Valid, or the reason of what is wrong
 	Version   string   `json:"version"` // that the resource holds; "": the engine has none
 	Synced    string   `json:"synced"`  // when it last held what the server does, in RFC 3339; "": never
+
+	Versions   map[string]string `json:"versions,omitempty" help:"For a resource with several sources, the version of each path. Only reports have this field."`
+	Target     string            `json:"target,omitempty" help:"What the resource has written, such as Secret/app. Earlier operators report neither this nor workloads."`
+	Workloads  []Workload        `json:"workloads,omitempty"`
+	Incomplete string            `json:"incomplete,omitempty" help:"Why workloads may be missing: unavailable, truncated or copies."`
+}
+
+// Workload uses a resource's target, in that resource's namespace.
+type Workload struct {
+	Kind    string    `json:"kind"`
+	Name    string    `json:"name"`
+	State   string    `json:"state" help:"current, idle, pull, not_ready, restarting, behind, mounted or unknown."`
+	Version string    `json:"version,omitempty" help:"The version that its oldest pod started with, if that is outdated and known."`
+	Since   time.Time `json:"since,omitzero" help:"Time of the first change that its oldest pod has missed."`
 }
 
 // Resource is one as it is shown. It never changes.
@@ -49,6 +67,9 @@ type Resource struct {
 	Entry
 	Reporter string    `json:"reporter"` // the display name of the token
 	Reported time.Time `json:"reported"` // when it was last told anew
+
+	Authenticated bool   `json:"authenticated" help:"Whether the reporter logged in as a service account of the resource's namespace."`
+	PathVersion   string `json:"path_version,omitempty" help:"In a query for one path, the version of it that the target has."`
 }
 
 // Report is what one process of an operator tells by one login.
@@ -62,6 +83,9 @@ type Report struct {
 	Reset     bool   // the entries, and those of reports after this one, are all there is
 	Entries   []Entry
 	Allowed   func(path string) bool // whether the reporter may use what is there
+
+	// KubernetesNamespace is that of the reporter's service account, or "" after another login. Only it can be reported.
+	KubernetesNamespace string
 }
 
 // Outcome is the answer to a Report.
@@ -70,7 +94,7 @@ type Outcome struct {
 	// be told again, with Reset.
 	Known    bool `json:"known"`
 	Accepted int  `json:"accepted"` // entries
-	Dropped  int  `json:"dropped"`  // entries of none of whose paths the reporter may make any use
+	Dropped  int  `json:"dropped"`  // entries of another Kubernetes namespace, or without a path that the reporter may use
 	Invalid  int  `json:"invalid"`  // entries that are malformed
 	NoRoom   int  `json:"no_room"`  // entries for which there is no memory
 	Held     int  `json:"held"`     // entries of the instance, after this report
@@ -121,6 +145,9 @@ func New(limits Limits) *Registry {
 // Since is when the registry began to hold anything: with this node's leadership.
 func (r *Registry) Since() time.Time { return r.since }
 
+// IsComplete reports whether every running operator has had time to report to this node.
+func (r *Registry) IsComplete() bool { return time.Since(r.since) >= settleTime }
+
 // Report takes what is reported, and renews what the instance reported before. A resource that another instance of the same
 // reporter told of in the same cluster is this one's from then on. Where Known is false nothing is taken.
 func (r *Registry) Report(report Report) Outcome {
@@ -169,6 +196,11 @@ func (out *Outcome) admit(report Report) []Entry {
 			out.Invalid++
 			continue
 		}
+		if report.KubernetesNamespace != "" && e.Namespace != report.KubernetesNamespace {
+			out.Dropped++
+			continue
+		}
+
 		paths := usable(e.Paths, report.Allowed)
 		if len(e.Paths) > 0 && len(paths) == 0 {
 			out.Dropped++ // what was held of the resource goes
@@ -227,7 +259,7 @@ func (r *Registry) put(of *reporter, in *instance, e Entry, report Report, now t
 	if len(e.Paths) == 0 {
 		return
 	}
-	resource := &Resource{Cluster: report.Cluster, Entry: e, Reporter: report.Name, Reported: now}
+	resource := &Resource{Cluster: report.Cluster, Entry: e, Reporter: report.Name, Reported: now, Authenticated: report.KubernetesNamespace != ""}
 	cost := resource.cost()
 	if of.bytes+cost > r.limits.Reporter || !r.hasRoom(of, cost) {
 		out.NoRoom++

@@ -25,11 +25,38 @@ func (e Entry) sound() bool {
 			return false
 		}
 	}
+	if !e.hasValidTarget() {
+		return false
+	}
 	if e.Synced == "" {
 		return true
 	}
 	_, err := time.Parse(time.RFC3339, e.Synced)
 	return err == nil
+}
+
+func (e Entry) hasValidTarget() bool {
+	if len(e.Versions) > maxVersions || len(e.Workloads) > maxWorkloads {
+		return false
+	}
+	if len(e.Target) > maxText+maxName || !printable(e.Target) || !Printable(e.Incomplete) {
+		return false
+	}
+
+	for path, version := range e.Versions {
+		if len(path) > maxPath || !Printable(version) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(e.Workloads, func(w Workload) bool { return !w.isValid() })
+}
+
+// isValid refuses slashes, with which a workload could pass for another namespace's.
+func (w Workload) isValid() bool {
+	isName := func(s string) bool {
+		return s != "" && len(s) <= maxName && printable(s) && !strings.ContainsAny(s, "/ ")
+	}
+	return isName(w.Kind) && isName(w.Name) && Printable(w.State) && Printable(w.Version)
 }
 
 // canonical says whether p could be the path of a request: none with a segment that is empty or steps up gets as far as a policy.
@@ -55,7 +82,26 @@ func (r *Resource) cost() int {
 	for _, p := range r.Paths {
 		n += pathCost + len(p)
 	}
+
+	n += len(r.Target) + len(r.Incomplete)
+	for path, version := range r.Versions {
+		n += pathCost + len(path) + len(version)
+	}
+	for _, w := range r.Workloads {
+		n += workloadCost + len(w.Kind) + len(w.Name) + len(w.State) + len(w.Version)
+	}
 	return n
+}
+
+// forPath returns a copy with only the version of path, which may be empty. The other versions would reveal the names in a folder.
+func (r *Resource) forPath(path string) *Resource {
+	shown := *r
+	shown.Versions = nil
+	shown.PathVersion = r.Versions[path]
+	if slices.Equal(r.Paths, []string{path}) && r.Versions == nil {
+		shown.PathVersion = r.Version
+	}
+	return &shown
 }
 
 // Query says what is asked for. What is empty selects nothing.
@@ -63,7 +109,7 @@ type Query struct {
 	Namespace string // of the server, by id
 	Path      string // that the resource uses, itself or with all that is below a folder
 	Prefix    string // of one of its paths
-	Search    string // a part of its cluster, kind, name or paths, in whatever case
+	Search    string // a part of its cluster, kind, name, paths or workloads, in any case
 	Cluster   string
 	Kind      string
 	State     string
@@ -105,6 +151,9 @@ func (r *Registry) Find(q Query) Answer {
 	if out.Total = len(out.Resources); q.Limit > 0 && out.Total > q.Limit {
 		out.Resources = out.Resources[:q.Limit]
 	}
+	for i, resource := range out.Resources {
+		out.Resources[i] = resource.forPath(q.Path)
+	}
 	return out
 }
 
@@ -123,5 +172,8 @@ func uses(p, path string) bool {
 
 func contains(r *Resource, low string) bool {
 	texts := append([]string{r.Cluster, r.Kind, r.Namespace + "/" + r.Name, r.State}, r.Paths...)
+	for _, w := range r.Workloads {
+		texts = append(texts, r.Namespace+"/"+w.Kind+"/"+w.Name)
+	}
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), low) })
 }

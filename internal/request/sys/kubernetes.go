@@ -42,12 +42,12 @@ type reportInput struct {
 	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
 	Instance  string          `param:"instance,required" help:"Unique name of the operator process that sends the report."`
 	Reset     bool            `param:"reset" help:"Discard the earlier reports from this instance."`
-	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version and synced. Each object describes one Kubernetes resource. If an object has no paths, the server forgets that resource. An empty list changes nothing."`
+	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version, versions, synced, target, workloads and incomplete. Each object describes one Kubernetes resource. If an object has no paths, the server forgets that resource. An empty list changes nothing."`
 }
 
 type consumerQuery struct {
 	Prefix  string `param:"prefix" help:"Return only resources that use a path with this prefix."`
-	Search  string `param:"search" help:"Substring to search for in the cluster, kind, namespace/name, state or path."`
+	Search  string `param:"search" help:"Substring to search for in the cluster, kind, namespace/name, state, path or workload."`
 	Cluster string `param:"cluster" help:"Return only resources in the Kubernetes cluster with this name."`
 	Kind    string `param:"kind" help:"Return only resources of this kind."`
 	State   string `param:"state" help:"Return only resources in this state."`
@@ -64,6 +64,7 @@ type consumers struct {
 	Total     int                 `json:"total" help:"Number of matching resources, including those beyond the limit."`
 	States    map[string]int      `json:"states"`
 	Since     string              `json:"since"`
+	Complete  bool                `json:"complete" help:"False until every operator has had time to report to this active node."`
 }
 
 func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -87,8 +88,19 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,
 		Tenant: c.Here.Tenant(), Cluster: in.Cluster, Instance: in.Instance, Reset: in.Reset, Entries: entries,
 		Allowed: func(path string) bool { return hasAnyCapability(c, path, "read", "create", "update") },
+
+		KubernetesNamespace: kubernetesNamespace(c),
 	})
 	return &engine.Response{Data: reported{out, int(consumer.Period / time.Second), int(consumer.Life / time.Second)}}, nil
+}
+
+// kubernetesNamespace returns the namespace of the caller's service account, or "". Other auth methods let the caller set metadata.
+func kubernetesNamespace(c *call.Call) string {
+	issuer := c.Routing.ByUUID(c.Token.Mount)
+	if issuer == nil || issuer.Entry.Type != "kubernetes" {
+		return ""
+	}
+	return c.Token.Meta["service_account_namespace"]
 }
 
 // hasAnyCapability reports whether the caller has one of the capabilities at path.
@@ -142,5 +154,6 @@ func (r consumerRoutes) queryResponse(req *engine.Request, q consumer.Query) (*e
 	}
 	return &engine.Response{Data: map[string]any{
 		"resources": resources, "total": a.Total, "states": a.States, "since": r.registry.Since().UTC().Format(time.RFC3339),
+		"complete": r.registry.IsComplete(),
 	}}, nil
 }

@@ -460,17 +460,43 @@ export interface components {
             total: number;
         };
         ConsumerResource: {
+            /** @description Whether the reporter logged in as a service account of the resource's namespace. */
+            authenticated: boolean;
             cluster: string;
+            /** @description Why workloads may be missing: unavailable, truncated or copies. */
+            incomplete?: string;
             kind: string;
             name: string;
             namespace: string;
+            /** @description In a query for one path, the version of it that the target has. */
+            path_version?: string;
             paths: string[];
             /** Format: date-time */
             reported: string;
             reporter: string;
             state: string;
             synced: string;
+            /** @description What the resource has written, such as Secret/app. Earlier operators report neither this nor workloads. */
+            target?: string;
             version: string;
+            /** @description For a resource with several sources, the version of each path. Only reports have this field. */
+            versions?: {
+                [key: string]: string;
+            };
+            workloads?: components["schemas"]["ConsumerWorkload"][];
+        };
+        ConsumerWorkload: {
+            kind: string;
+            name: string;
+            /**
+             * Format: date-time
+             * @description Time of the first change that its oldest pod has missed.
+             */
+            since?: string;
+            /** @description current, idle, pull, not_ready, restarting, behind, mounted or unknown. */
+            state: string;
+            /** @description The version that its oldest pod started with, if that is outdated and known. */
+            version?: string;
         };
         DatabaseConnection: {
             allowed_roles: string[];
@@ -2785,6 +2811,8 @@ export interface components {
             pending: boolean;
         };
         SysConsumers: {
+            /** @description False until every operator has had time to report to this active node. */
+            complete: boolean;
             resources: components["schemas"]["ConsumerResource"][];
             since: string;
             states: {
@@ -8100,6 +8128,7 @@ export type AutopilotServer = components['schemas']['AutopilotServer'];
 export type AutopilotState = components['schemas']['AutopilotState'];
 export type Change = components['schemas']['Change'];
 export type ConsumerResource = components['schemas']['ConsumerResource'];
+export type ConsumerWorkload = components['schemas']['ConsumerWorkload'];
 export type DatabaseConnection = components['schemas']['DatabaseConnection'];
 export type DatabaseCredentialConfig = components['schemas']['DatabaseCredentialConfig'];
 export type DatabaseCredentials = components['schemas']['DatabaseCredentials'];
