@@ -30,7 +30,6 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
-	"github.com/strongroom/strongroom/operator/consumers"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/shard"
 	"github.com/strongroom/strongroom/operator/target"
@@ -77,7 +76,9 @@ type Options struct {
 	// OperatorNamespace is the operator's own, where the resources named default serve all. Empty: no such namespace.
 	OperatorNamespace string
 	// ReportAs is what servers are told that this cluster is called, with the resources that use their secrets (ADR 28); empty: they are told nothing.
-	ReportAs            string
+	ReportAs string
+	// ReportOwnServer reports to the servers of ServerTLS, as the cluster "local". ReportAs takes precedence.
+	ReportOwnServer     bool
 	ExcludeRaw          bool // no Secret gets the key _raw, whatever its resource says
 	AllowDefaultGlobals bool // VaultAuths may inherit from a VaultAuthGlobal that they do not name
 	ConfigResources     bool // serve VaultPolicy, VaultAuthRole and VaultConfig
@@ -195,14 +196,9 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 	if err := share(mgr, hub, options); err != nil {
 		return err
 	}
-	told := consumers.New(pool, options.ReportAs, options.Logger.WithName("consumers"))
-	if told != nil {
-		hub.OnForget(func(kind string, name types.NamespacedName) {
-			told.Forget(consumers.Resource{Kind: kind, Namespace: name.Namespace, Name: name.Name})
-		})
-		if err := mgr.Add(told); err != nil {
-			return fmt.Errorf("add the consumer reporter: %w", err)
-		}
+	told, err := registerReports(mgr, pool, hub, options)
+	if err != nil {
+		return err
 	}
 	if err := mgr.Add(hub); err != nil {
 		return fmt.Errorf("add the event streams: %w", err)

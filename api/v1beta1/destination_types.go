@@ -142,8 +142,12 @@ type RolloutRestartTarget struct {
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
 }
 
-// RestartPolicy controls when rolloutRestartTargets are restarted.
+// RestartPolicy controls which workloads are restarted, and when.
 type RestartPolicy struct {
+	// Auto restarts each Deployment, StatefulSet, DaemonSet and Argo Rollout in this namespace whose pod template names the
+	// Secret in a variable or a volume. Image pull secrets need no restart.
+	// +optional
+	Auto bool `json:"auto,omitempty"`
 	// Keys lists the keys of the Secret that trigger a restart when they change. Default: all.
 	// +optional
 	// +kubebuilder:validation:MaxItems=512
@@ -217,6 +221,22 @@ type SyncStatus struct {
 	// LastRestartTime is when rolloutRestartTargets were last restarted.
 	// +optional
 	LastRestartTime *metav1.Time `json:"lastRestartTime,omitempty"`
+	// DataChanges lists the last changes of the target's data, oldest first. The operator compares them with the start times of
+	// pods. It records them only if it reports to servers.
+	// +optional
+	DataChanges []DataChange `json:"dataChanges,omitempty"`
+}
+
+// DataChange records that the target got new data.
+type DataChange struct {
+	// Time is when the data was written, by the API server's clock.
+	Time metav1.Time `json:"time"`
+	// Version is the last version of the source that had this data. It is empty unless there is one source, and it has versions.
+	// +optional
+	Version string `json:"version,omitempty"`
+	// MAC is the start of an HMAC-SHA-256 of the data.
+	// +optional
+	MAC string `json:"mac,omitempty"`
 }
 
 // Additional reasons for the Ready condition of the kinds that write a Secret.

@@ -44,7 +44,7 @@ type VaultSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy controls when rolloutRestartTargets are restarted.
+	// RestartPolicy controls which workloads are restarted, and when.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 }

@@ -37,7 +37,7 @@ type VaultStaticSecretSpec struct {
 	// RolloutRestartTargets lists the workloads to restart when the data changes.
 	// +optional
 	RolloutRestartTargets []RolloutRestartTarget `json:"rolloutRestartTargets,omitempty"`
-	// RestartPolicy controls when rolloutRestartTargets are restarted.
+	// RestartPolicy controls which workloads are restarted, and when.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 	// Destination is the Secret to write to.

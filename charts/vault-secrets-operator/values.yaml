@@ -148,8 +148,9 @@ controller:
     globalTransformationOptions:
       excludeRaw: false
 
-    # The name of this cluster in the server's web UI. If the name is set, the operator tells each server which resources use that server's secrets.
-    # Reports contain kinds, names, paths, versions and states, but never values. If the name is empty, nothing is reported.
+    # The name of this cluster in reports. If the name is set, the operator tells each server which resources and workloads use its secrets.
+    # Reports contain kinds, names, paths, versions and states, but never values.
+    # If the name is empty, recommended=true reports to this cluster's own servers only, and otherwise nothing is reported.
     reportAs: ""
 
     # Accepted for compatibility with HashiCorp's chart, but ignored. Resources that use the same VaultAuth share a login, which is kept only in

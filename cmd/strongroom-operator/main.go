@@ -87,7 +87,9 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server, using this `name` for the Kubernetes cluster. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values. By default, no reports are sent")
+	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server, using this `name` for the Kubernetes cluster. A report gives the name and status of each resource and workload that uses the server's secrets. Reports contain no secret values. By default, no reports are sent")
+	flags.BoolVar(&s.ReportOwnServer, "report-own-server", os.Getenv("STRONGROOM_REPORT_OWN_SERVER") == "true",
+		"without --report-as, send reports only to the servers of --server-tls-secret (also STRONGROOM_REPORT_OWN_SERVER=true)")
 	flags.Func("server-tls-secret", "`NAMESPACE/NAME` of a Secret. Services in that namespace are always reached over TLS, and verified with its ca.crt by default", s.setServerTLS)
 	flags.BoolVar(&s.AppsRole, "apps-role", os.Getenv("STRONGROOM_APPS_ROLE") == "true", "use the role apps for a VaultSecret or VaultStaticSecret without a login (also STRONGROOM_APPS_ROLE=true)")
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "limit on average `requests` per second to the API server (default 500)")
@@ -116,6 +118,9 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	}
 	if s.AppsRole && s.ServerTLS.Name == "" {
 		return nil, errors.New("--apps-role needs --server-tls-secret to find the servers")
+	}
+	if s.ReportOwnServer && s.ServerTLS.Name == "" {
+		return nil, errors.New("--report-own-server needs --server-tls-secret to find the servers")
 	}
 	s.Dial = vaultclient.Redirect(instead)
 	return s, nil

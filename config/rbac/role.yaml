@@ -34,6 +34,19 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - persistentvolumeclaims
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
   - serviceaccounts/token
   verbs:
   - create
@@ -47,6 +60,7 @@ rules:
   - get
   - list
   - patch
+  - watch
 - apiGroups:
   - argoproj.io
   resources:
@@ -55,6 +69,13 @@ rules:
   - get
   - list
   - patch
+- apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - coordination.k8s.io
   resources:

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/operator/internal/workload"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
@@ -49,14 +50,21 @@ type book struct {
 type entry struct {
 	paths  []string
 	state  State
+	usage  workload.Usage
 	untold bool
+}
+
+// isSame reports whether two entries differ at most in the time of their last sync.
+func (e *entry) isSame(other *entry) bool {
+	return e.state.Reason == other.state.Reason && e.state.Version == other.state.Version && slices.Equal(e.paths, other.paths) &&
+		e.state.Target.isSame(other.state.Target) && e.usage.Equal(other.usage)
 }
 
 // set notes an entry. When it was last synced alone is no news: it is told with the next report.
 func (b *book) set(resource Resource, was, now *entry) {
 	delete(b.gone, resource)
 	b.entries[resource] = now
-	if was != nil && was.state.Reason == now.state.Reason && was.state.Version == now.state.Version && slices.Equal(was.paths, now.paths) {
+	if was != nil && was.isSame(now) {
 		now.untold = was.untold || !was.state.Synced.Equal(now.state.Synced)
 		return
 	}
@@ -182,6 +190,7 @@ func wire(resource Resource, e *entry) any {
 		if !e.state.Synced.IsZero() {
 			told["synced"] = e.state.Synced.UTC().Format(time.RFC3339)
 		}
+		e.addTarget(told)
 	}
 	return told
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/internal/workload"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
@@ -35,6 +36,7 @@ type State struct {
 	Reason  string // Valid, or the problem's
 	Version string // that it holds; "": the engine has none
 	Synced  time.Time
+	Target  *Target // nil if the resource has written none
 }
 
 // StateOf is the state that a status tells of.
@@ -48,10 +50,14 @@ func StateOf(status *v1beta1.SyncStatus) State {
 
 // Reporter tells. Its nil tells nothing. Start it; until then it only remembers.
 type Reporter struct {
-	pool     *vaultclient.Pool
-	cluster  string
-	instance string // of this process
-	logger   logr.Logger
+	// Accepts selects the servers that get reports. If it is nil, all do. Set it before the first Tell.
+	Accepts func(vaultclient.Server) bool
+
+	workloads *workload.Index // nil: not reported
+	pool      *vaultclient.Pool
+	cluster   string
+	instance  string // of this process
+	logger    logr.Logger
 
 	mu      sync.Mutex
 	life    context.Context //nolint:containedctx // of Start: books live as long
@@ -105,6 +111,11 @@ func (r *Reporter) Tell(resource Resource, use *Use, state State) {
 	if r == nil {
 		return
 	}
+	if use != nil && r.Accepts != nil && !r.Accepts(use.Login.Server) {
+		r.Forget(resource) // it may have used an accepted server before
+		return
+	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.in[resource]
@@ -126,6 +137,11 @@ func (r *Reporter) Tell(resource Resource, use *Use, state State) {
 	case use != nil:
 		now.paths = slices.Clone(use.Paths)
 	}
+	if was != nil {
+		now.keepVersions(was)
+	}
+	now.usage = r.findUsage(resource, state.Target)
+
 	r.in[resource] = b
 	b.set(resource, was, now)
 }

@@ -240,7 +240,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 	if err := e.Reporter.Report(ctx, run.before, resource, "Sync", problem, run.outcome.message); err != nil {
 		return reconcile.Result{}, err
 	}
-	e.Consumers.Tell(consumers.Resource{Kind: e.Name, Namespace: request.Namespace, Name: request.Name}, run.outcome.use, consumers.StateOf(resource.SyncStatus()))
+	run.reportToServer()
 	wait := e.Watcher.Next(request, problem, run.outcome.next)
 	if run.limits.issueDelay > 0 {
 		wait = run.limits.issueDelay

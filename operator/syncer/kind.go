@@ -35,6 +35,8 @@ type Kind interface {
 // interval is how often to look at the source, if changes are told or not.
 func (s Spec) interval(live bool) time.Duration { return instant.Poll(s.Every, s.Fallback, live) }
 
+func (s Spec) restartsAutomatically() bool { return s.Restart != nil && s.Restart.Auto }
+
 // NoAuth stands in Spec.AuthRef where the login is spelt out.
 const NoAuth = "-"
 
@@ -78,9 +80,11 @@ type Held struct {
 type Content struct {
 	Data    map[string][]byte // nil: the target is good as it is
 	Version string
-	Path    string        // on the server's API
-	Says    string        // what the target holds then: version 3 of secret/app
-	Next    time.Duration // when to look again; 0: as the Spec says
+	// Versions has the version of each path, if there are several sources.
+	Versions map[string]string
+	Path     string        // on the server's API
+	Says     string        // what the target holds then: version 3 of secret/app
+	Next     time.Duration // when to look again; 0: as the Spec says
 	// Rotation is the time until the server rotates a static role. The next sync is then at the latest. 0: not a static role.
 	Rotation time.Duration
 	// Login, Namespace of the server and Paths say which events tell of changes.

@@ -58,6 +58,7 @@ func (r *syncRun) recordContent(content *Content, resourceVersion string, step t
 		status.SyncedGeneration = r.resource.GetGeneration()
 	}
 
+	r.outcome.versions = content.Versions
 	status.SecretVersion = content.Version
 	status.SourcePath = content.Path
 	status.TargetResourceVersion = resourceVersion

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -18,7 +19,8 @@ import (
 // restartWorkloads restarts the workloads if the watched keys changed. It updates RestartedMAC last, so that a failed restart is retried.
 func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error {
 	status := r.resource.SyncStatus()
-	if len(r.spec.Restarts) == 0 || r.spec.NoMAC {
+	hasWorkloads := len(r.spec.Restarts) > 0 || r.spec.restartsAutomatically()
+	if !hasWorkloads || r.spec.NoMAC {
 		recordRestarted(status, restart.Mark{})
 		return nil
 	}
@@ -62,8 +64,15 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	workloads := r.Workloads
 	at, again := restart.Begin(status, mark, now)
 	workloads.Again = again
-	n, err := workloads.Restart(ctx, r.resource.GetNamespace(), r.spec.Restarts, at)
-	if err != nil {
+
+	// A workload that cannot be restarted must not hold up the others.
+	var found []v1beta1.RolloutRestartTarget
+	var findErr error
+	if r.spec.restartsAutomatically() {
+		found, findErr = workloads.Find(ctx, r.resource.GetNamespace(), r.spec.Want.Ref(), r.spec.Restarts)
+	}
+	n, restartErr := workloads.Restart(ctx, r.resource.GetNamespace(), slices.Concat(r.spec.Restarts, found), at)
+	if err := cmp.Or(restartErr, findErr); err != nil {
 		return err
 	}
 

@@ -47,11 +47,13 @@ type knownTarget struct {
 // syncOutcome is a run's result, apart from its error.
 type syncOutcome struct {
 	use        *consumers.Use
-	message    string        // status message on success
-	written    bool          // the target is up to date, even if the run fails
-	copyErr    error         // why some copies are not up to date
-	next       time.Duration // delay until the next sync
-	isDeadline bool          // next is a deadline, not a polling interval
+	versions   map[string]string // see Content.Versions; set once the target has them
+	created    time.Time         // when this run created the target, or zero
+	message    string            // status message on success
+	written    bool              // the target is up to date, even if the run fails
+	copyErr    error             // why some copies are not up to date
+	next       time.Duration     // delay until the next sync
+	isDeadline bool              // next is a deadline, not a polling interval
 }
 
 func (o *syncOutcome) setDeadline(after time.Duration) {
@@ -159,6 +161,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 	}
 
 	r.reportRepair(step)
+	r.recordDataChange(ctx, content, step)
 	r.recordContent(content, version, step)
 	r.outcome.message = r.spec.Want.Called() + " holds " + content.Says
 
@@ -214,6 +217,10 @@ func (r *syncRun) isDryRun() bool {
 func (r *syncRun) checkPreconditions(ctx context.Context) error {
 	if err := r.spec.Want.Check(); err != nil {
 		return err
+	}
+	if r.spec.restartsAutomatically() && r.spec.NoMAC {
+		return condition.Problemf(v1beta1.ReasonInvalidSpec,
+			"restartPolicy.auto needs an HMAC of the data to detect changes: remove hmacSecretData: false")
 	}
 	if err := r.alone(ctx); err != nil {
 		return err
@@ -385,6 +392,15 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	case r.known.salted && step == target.Keep && target.KeyOf(live) == nil:
 		step = target.Apply // store the key, or a restarted operator would generate different hashes
 	}
-	version, err := r.Targets.Do(ctx, step, live, want, key)
-	return version, step, err
+
+	if step != target.Create {
+		version, err := r.Targets.Do(ctx, step, live, want, key)
+		return version, step, err
+	}
+	created, err := r.Targets.Create(ctx, want, key)
+	if err != nil {
+		return "", "", err
+	}
+	r.outcome.created = created.GetCreationTimestamp().Time
+	return created.GetResourceVersion(), step, nil
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
 
-// create writes a new target. Unlike a server-side apply, it fails if the name is taken, and costs the API server less.
-func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
+// Create writes a new target, and returns its metadata. Unlike a server-side apply, it fails if the name is taken, and costs the API
+// server less.
+func (s Store) Create(ctx context.Context, want Want, key Key) (metav1.Object, error) {
 	object := want.object()
 	object.SetLabels(want.labels())
 	object.SetAnnotations(want.annotations(key))
@@ -27,18 +28,18 @@ func (s Store) create(ctx context.Context, want Want, key Key) (string, error) {
 	}
 
 	if err := s.Client.Create(ctx, object, client.FieldOwner(ManagedBy), client.DisableReadYourWritesConsistency); err != nil {
-		return "", refused(want, err)
+		return nil, refused(want, err)
 	}
-	return object.GetResourceVersion(), nil
+	return object, nil
 }
 
-// isCreateEntry reports whether entry lists the fields that create set. The operator's patches set no labels.
+// isCreateEntry reports whether entry lists the fields that Create set. The operator's patches set no labels.
 func isCreateEntry(entry metav1.ManagedFieldsEntry) bool {
 	isOwnUpdate := entry.Manager == ManagedBy && entry.Operation == metav1.ManagedFieldsOperationUpdate
 	return isOwnUpdate && entry.FieldsV1 != nil && bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:labels"`))
 }
 
-// handOver transfers the fields that create set to server-side apply, which removes only fields that it owns. This costs a write, so it
+// handOver transfers the fields that Create set to server-side apply, which removes only fields that it owns. This costs a write, so it
 // waits until there may be something to remove. It returns the updated target.
 func (s Store) handOver(ctx context.Context, live *Live, want Want, key Key) (*Live, error) {
 	if live == nil || !slices.ContainsFunc(live.ManagedFields, isCreateEntry) || !hasSurplusFields(live, want, key) {

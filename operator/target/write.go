@@ -116,7 +116,11 @@ func (s Store) Do(ctx context.Context, step Step, live *Live, want Want, key Key
 	case Keep:
 		return live.ResourceVersion, nil
 	case Create:
-		return s.create(ctx, want, key)
+		created, err := s.Create(ctx, want, key)
+		if err != nil {
+			return "", err
+		}
+		return created.GetResourceVersion(), nil
 	case Replace:
 		if err := s.try(ctx, want); err != nil {
 			return "", err

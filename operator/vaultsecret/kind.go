@@ -74,7 +74,10 @@ func (k *Kind) Read(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.He
 	if err != nil {
 		return nil, err
 	}
-	content := &syncer.Content{Version: read.version, Path: read.path, Says: read.says, Login: login, Paths: read.follow, Untold: read.untold}
+	content := &syncer.Content{
+		Version: read.version, Versions: read.versions, Path: read.path, Says: read.says,
+		Login: login, Paths: read.follow, Untold: read.untold,
+	}
 	if made.lacking != nil {
 		live, err := held.Live(ctx)
 		if err != nil {
@@ -107,8 +110,9 @@ type gathered struct {
 	parts                     map[string]any // name → data
 	metadata                  map[string]any
 	version, path, name, says string
-	follow                    []string // whose changes matter
-	untold                    bool     // part of it may be of any engine, and only KV tells of changes
+	versions                  map[string]string // by path, for spec.sources
+	follow                    []string          // whose changes matter
+	untold                    bool              // part of it may be of any engine, and only KV tells of changes
 	pathSources               []pathSource
 	saltKey                   func() []byte // for templates
 }
@@ -153,7 +157,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 	if len(vs.Spec.Sources) == 0 {
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "set spec.source or spec.sources to specify what to read")
 	}
-	all := &gathered{data: map[string]any{}, parts: map[string]any{}}
+	all := &gathered{data: map[string]any{}, parts: map[string]any{}, versions: map[string]string{}}
 	from := make(map[string]string)
 	var versions, paths, says []string
 	var budget transform.Budget
@@ -178,6 +182,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 				all.follow = append(all.follow, secret.Path)
 			}
 			versions, paths, says = append(versions, secret.Version), append(paths, secret.Path), append(says, secret.String())
+			all.versions[secret.Path] = secret.Version
 			keys, err := rename(mapper, secret)
 			if err != nil {
 				return nil, err

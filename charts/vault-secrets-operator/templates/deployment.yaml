@@ -133,6 +133,8 @@ spec:
             {{- /* An older image ignores a new variable, but exits on a new flag. */}}
             - name: STRONGROOM_APPS_ROLE
               value: "true"
+            - name: STRONGROOM_REPORT_OWN_SERVER
+              value: "true"
             {{- end }}
             {{- with $manager.extraEnv }}
             {{- toYaml . | nindent 12 }}

@@ -271,6 +271,30 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              dataChanges:
+                description: |-
+                  DataChanges lists the last changes of the target's data, oldest first. The operator compares them with the start times of
+                  pods. It records them only if it reports to servers.
+                items:
+                  description: DataChange records that the target got new data.
+                  properties:
+                    mac:
+                      description: MAC is the start of an HMAC-SHA-256 of the data.
+                      type: string
+                    time:
+                      description: Time is when the data was written, by the API server's
+                        clock.
+                      format: date-time
+                      type: string
+                    version:
+                      description: Version is the last version of the source that
+                        had this data. It is empty unless there is one source, and
+                        it has versions.
+                      type: string
+                  required:
+                  - time
+                  type: object
+                type: array
               former:
                 description: |-
                   Former lists the locations that this resource pushed to earlier. A location stays in this list until the operator has

@@ -80,9 +80,14 @@ spec:
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               restartPolicy:
-                description: RestartPolicy controls when rolloutRestartTargets are
-                  restarted.
+                description: RestartPolicy controls which workloads are restarted,
+                  and when.
                 properties:
+                  auto:
+                    description: |-
+                      Auto restarts each Deployment, StatefulSet, DaemonSet and Argo Rollout in this namespace whose pod template names the
+                      Secret in a variable or a volume. Image pull secrets need no restart.
+                    type: boolean
                   keys:
                     description: 'Keys lists the keys of the Secret that trigger a
                       restart when they change. Default: all.'
@@ -701,6 +706,30 @@ spec:
                   copied to, or is about to be copied to.
                 items:
                   type: string
+                type: array
+              dataChanges:
+                description: |-
+                  DataChanges lists the last changes of the target's data, oldest first. The operator compares them with the start times of
+                  pods. It records them only if it reports to servers.
+                items:
+                  description: DataChange records that the target got new data.
+                  properties:
+                    mac:
+                      description: MAC is the start of an HMAC-SHA-256 of the data.
+                      type: string
+                    time:
+                      description: Time is when the data was written, by the API server's
+                        clock.
+                      format: date-time
+                      type: string
+                    version:
+                      description: Version is the last version of the source that
+                        had this data. It is empty unless there is one source, and
+                        it has versions.
+                      type: string
+                  required:
+                  - time
+                  type: object
                 type: array
               generated:
                 description: |-
