@@ -24,7 +24,7 @@ secret's path within the mount. Alternatively, pass one path that starts with th
 		Sub: []*cli.Command{
 			copyCommand(), deleteCommand(), destroyCommand(), diffCommand(), editCommand(),
 			enableVersioningCommand(), getCommand(), listCommand(), metadataGroup(), moveCommand(),
-			patchCommand(), putCommand(), rollbackCommand(), staleCommand(), undeleteCommand(),
+			patchCommand(), putCommand(), rollbackCommand(), staleCommand(), undeleteCommand(), usesCommand(),
 		},
 	}
 }

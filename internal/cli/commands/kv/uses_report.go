@@ -1,0 +1,121 @@
+package kv
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cli"
+)
+
+// usesReport is what the server knows of the Kubernetes resources that use one secret.
+type usesReport struct {
+	Resources []reportedResource `json:"resources"`
+	Total     int                `json:"total"`
+	Since     time.Time          `json:"since"`
+	Complete  bool               `json:"complete"`
+
+	current currentVersion
+}
+
+// currentVersion is zero if the secret has none, or the caller cannot learn it.
+type currentVersion struct {
+	version string
+	written time.Time
+}
+
+type reportedResource struct {
+	Cluster       string             `json:"cluster"`
+	Kind          string             `json:"kind"`
+	Namespace     string             `json:"namespace"`
+	Name          string             `json:"name"`
+	State         string             `json:"state"`
+	PathVersion   string             `json:"path_version"`
+	Target        string             `json:"target"`
+	Workloads     []reportedWorkload `json:"workloads"`
+	Incomplete    string             `json:"incomplete"`
+	Reporter      string             `json:"reporter"`
+	Reported      time.Time          `json:"reported"`
+	Authenticated bool               `json:"authenticated"`
+}
+
+type reportedWorkload struct {
+	Kind    string    `json:"kind"`
+	Name    string    `json:"name"`
+	State   string    `json:"state"`
+	Version string    `json:"version"`
+	Since   time.Time `json:"since"`
+}
+
+// readUses reads the version after the reports, so that a write in between cannot make old reports look current.
+func (k *kvClient) readUses(ctx context.Context, target cli.KVPath) (*usesReport, error) {
+	report, err := k.readReports(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	if !target.V2 {
+		return report, nil
+	}
+
+	metadata, err := k.get(ctx, target.APIPath("metadata"), nil)
+	if cli.IsStatus(err, http.StatusForbidden) {
+		return report, nil // a policy can allow only the reports
+	}
+	if err != nil {
+		return nil, cli.APIError("Error reading the metadata of "+target.String(), err)
+	}
+	if metadata == nil && len(report.Resources) == 0 {
+		return nil, cli.Responsef("There is no secret at %s: name one secret, not a folder", target)
+	}
+
+	var secret struct {
+		CurrentVersion json.Number `json:"current_version"`
+		Versions       map[string]struct {
+			Created time.Time `json:"created_time"`
+		} `json:"versions"`
+	}
+	if err := decodeData(metadata, &secret); err != nil {
+		return nil, cli.APIError("Error reading the metadata of "+target.String(), err)
+	}
+	if version, ok := secret.Versions[secret.CurrentVersion.String()]; ok {
+		report.current = currentVersion{secret.CurrentVersion.String(), version.Created}
+	}
+	return report, nil
+}
+
+func (k *kvClient) readReports(ctx context.Context, target cli.KVPath) (*usesReport, error) {
+	attempt := "Error reading the uses of " + target.String()
+	data, err := k.get(ctx, "sys/kubernetes/consumers/"+target.APIPath("data"), url.Values{"limit": {"10000"}})
+	if cli.IsStatus(err, http.StatusForbidden) {
+		advice := "The token needs read on " + cli.VisibleName(target.APIPath("metadata"))
+		if !target.V2 {
+			advice = "The token needs update on " + target.String()
+		}
+		return nil, &cli.Error{Code: cli.ExitAPI, Err: cli.APIError(attempt, err), Advice: advice + ". Vault does not have this route."}
+	}
+	if err != nil {
+		return nil, cli.APIError(attempt, err)
+	}
+
+	report := &usesReport{}
+	if err := decodeData(data, report); err != nil {
+		return nil, cli.APIError(attempt, err)
+	}
+	if _, ok := data["complete"]; !ok {
+		return nil, cli.Responsef("This server does not keep reports of workloads: upgrade it")
+	}
+	if report.Total > len(report.Resources) {
+		return nil, cli.Responsef("%s: %d resources use it, which is more than the server lists", attempt, report.Total)
+	}
+	return report, nil
+}
+
+func decodeData(data map[string]any, into any) error {
+	encoded, err := json.Marshal(data)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(encoded, into)
+}
