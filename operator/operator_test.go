@@ -55,6 +55,7 @@ func TestOperator(t *testing.T) {
 			{"copies", testCopies, ""},
 			{"other targets", testTargets, ""},
 			{"Rollouts of Argo", testRollouts, ""},
+			{"automatic restarts", testAutoRestart, ""},
 			{"dry run", testDryRun, ""},
 			{"migration", testMigrate, ""},
 			{"documented fields", testDocumented, ""},

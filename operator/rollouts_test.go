@@ -72,4 +72,14 @@ spec:
 			t.Errorf("Rollout %s is updated, not restarted: %v", name, annotations)
 		}
 	}
+
+	w.edit(t, get("other"), namespace, "other",
+		`{"spec":{"template":{"spec":{"containers":[{"name":"c","image":"none","envFrom":[{"secretRef":{"name":"target"}}]}]}}}}`)
+	w.edit(t, vss, namespace, "target", `{"spec":{"restartPolicy":{"auto":true}}}`)
+	w.status(t, vss, namespace, "target", "Valid", "holds version 3")
+	w.vault.KV.Put("secret/rollouts", map[string]any{"A": canary + "4"})
+	w.status(t, vss, namespace, "target", "Valid", "holds version 4")
+	if _, found, _ := unstructured.NestedString(get("other").Object, "spec", "restartAt"); !found {
+		t.Error("restartPolicy.auto does not restart a Rollout")
+	}
 }

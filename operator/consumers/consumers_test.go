@@ -268,3 +268,19 @@ func TestOff(t *testing.T) {
 	off.Tell(vaultSecret("shop", "a"), &consumers.Use{}, valid("1"))
 	off.Forget(vaultSecret("shop", "a"))
 }
+
+func TestOtherServersGetNoReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t)
+		w.Accepts = func(server vaultclient.Server) bool { return server.Address == "http://vault.vault:8200" }
+		w.Tell(vaultSecret("shop", "db"), w.use("shop", "secret/data/shop/db"), valid("1"))
+		time.Sleep(time.Minute)
+		w.want(t, "an accepted server", "VaultSecret/shop/db Valid 1 secret/data/shop/db")
+
+		moved := w.use("shop", "secret/data/shop/db")
+		moved.Login.Server.Address = "http://vault.tenant:8200" // the same fake responds
+		w.Tell(vaultSecret("shop", "db"), moved, valid("2"))
+		time.Sleep(time.Minute)
+		w.want(t, "after the resource has moved to another")
+	})
+}

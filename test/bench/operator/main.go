@@ -4,6 +4,7 @@
 //	go run ./test/bench/operator                  10,000 VaultSecrets in 100 namespaces; takes about ten minutes
 //	go run ./test/bench/operator -secrets 1000 -namespaces 10 -outage 20s
 //	go run ./test/bench/operator -adopt           `kubectl strongroom adopt` and `release`, with 100 and with 1,000 Secrets
+//	go run ./test/bench/operator -workloads 1000  the memory that reports of workloads take
 //
 // It needs Linux, and asserts nothing: it prints what it measured, beside what the operator is to reach on two cores.
 package main
@@ -42,6 +43,7 @@ type options struct {
 	outage     time.Duration // how long the server is gone
 	coldOnly   bool          // end after the cold start and the plain Secrets
 	adopt      bool          // measure adopt and release instead
+	workloads  int           // measure the reports of this many Deployments instead
 	keep       bool          // the files, with all logs
 	args       string        // more arguments for the operator
 	out, log   io.Writer
@@ -57,6 +59,7 @@ func main() {
 	flag.DurationVar(&o.outage, "outage", time.Minute, "how long the server is gone")
 	flag.BoolVar(&o.coldOnly, "cold", false, "measure only the cold start, beside plain Secrets (two minutes)")
 	flag.BoolVar(&o.adopt, "adopt", false, "measure only adopt and release, with 100 and with 1,000 Secrets (two minutes)")
+	flag.IntVar(&o.workloads, "workloads", 0, "after the cold start, measure only the memory for reports of this many Deployments")
 	flag.BoolVar(&o.keep, "keep", false, "keep the data and logs")
 	flag.StringVar(&o.args, "args", "", "more `arguments` for the operator")
 	flag.Parse()
@@ -91,7 +94,9 @@ func run(ctx context.Context, o options) error {
 
 	fmt.Fprintf(o.out, "%d VaultSecrets in %d namespaces.\n\n| what | measured | to reach with 10000 in 100 | load average |\n|---|---:|---:|---:|\n", o.secrets, o.namespaces)
 	steps := []func(context.Context) error{b.fill, b.cold, b.plain}
-	if !o.coldOnly {
+	if o.workloads > 0 {
+		steps = []func(context.Context) error{b.fill, b.cold, b.compareReports}
+	} else if !o.coldOnly {
 		steps = append(steps, b.atRest, b.change, b.outages)
 	}
 	for _, step := range steps {

@@ -81,17 +81,26 @@ func (b *bench) cost(what string, before map[string]time.Duration) error {
 	return nil
 }
 
-// memory prints what the operator has resident, and what it had at most.
+// memory prints the operator's resident memory, and its peak.
 func (b *bench) memory(when string) error {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.stage.Operator.PID()))
+	now, peak, err := b.resident()
 	if err != nil {
 		return err
 	}
-	var now, most int
+	b.row(when+": memory of the operator (most so far)", fmt.Sprintf("%d (%d) MiB", now>>10, peak>>10), "< 120 MiB")
+	return nil
+}
+
+// resident returns the operator's resident memory and its peak, in KiB.
+func (b *bench) resident() (now, peak int, err error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.stage.Operator.PID()))
+	if err != nil {
+		return 0, 0, err
+	}
+
 	for line := range strings.Lines(string(text)) {
 		_, _ = fmt.Sscanf(line, "VmRSS: %d kB", &now)
-		_, _ = fmt.Sscanf(line, "VmHWM: %d kB", &most)
+		_, _ = fmt.Sscanf(line, "VmHWM: %d kB", &peak)
 	}
-	b.row(when+": memory of the operator (most so far)", fmt.Sprintf("%d (%d) MiB", now>>10, most>>10), "< 120 MiB")
-	return nil
+	return now, peak, nil
 }

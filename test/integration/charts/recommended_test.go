@@ -70,7 +70,8 @@ func TestOperatorRecommended(t *testing.T) {
 	testBehaviours(t, operatorChart, []behaviour{
 		{name: "the CA", set: []string{"recommended=true"}, file: "deployment.yaml", want: map[string]string{container + ".args": "*--server-tls-secret=vault/vault-tls*"}},
 		{name: "the role apps", set: []string{"recommended=true", "controller.manager.extraEnv[0].name=OWN"}, file: "deployment.yaml", want: map[string]string{
-			container + ".env[?(@.name=='STRONGROOM_APPS_ROLE')].value": "true", container + ".env[1].name": "OWN",
+			container + ".env[?(@.name=='STRONGROOM_APPS_ROLE')].value": "true", container + ".env[2].name": "OWN",
+			container + ".env[?(@.name=='STRONGROOM_REPORT_OWN_SERVER')].value": "true",
 			container + ".args[-1]": "--server-tls-secret=vault/vault-tls", // released images exit on a newer flag
 		}},
 		{name: "no access to the CA", set: []string{"recommended=true", "watchNamespaces={shop}"}, file: "deployment.yaml", fails: "Add vault to watchNamespaces"},

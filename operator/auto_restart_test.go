@@ -1,0 +1,99 @@
+package operator_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+)
+
+const (
+	usesVariable = "containers: [{name: c, image: none, envFrom: [{secretRef: {name: db}}]}]"
+	usesNothing  = "containers: [{name: c, image: none}]"
+)
+
+func workload(kind, namespace, name, spec, podSpec string) string {
+	return fmt.Sprintf(`
+---
+apiVersion: apps/v1
+kind: %s
+metadata: {name: %[3]s, namespace: %[2]s}
+spec: {%[4]s selector: {matchLabels: {app: %[3]s}}, template: {metadata: {labels: {app: %[3]s}}, spec: {%[5]s}}}
+`, kind, namespace, name, spec, podSpec)
+}
+
+// restarts returns the time of the last restart of each workload that has had one.
+func (w *world) restarts(t *testing.T, namespace string) map[string]string {
+	const annotation = `{.spec.template.metadata.annotations.vso\.secrets\.hashicorp\.com/restartedAt}`
+	list := w.kubectl(t, "", "get", "deployments,statefulsets,daemonsets", "-n", namespace,
+		"-o", `jsonpath={range .items[*]}{.metadata.name} `+annotation+`{"\n"}{end}`)
+
+	times := map[string]string{}
+	for line := range strings.Lines(list) {
+		if fields := strings.Fields(line); len(fields) == 2 {
+			times[fields[0]] = fields[1]
+		}
+	}
+	return times
+}
+
+func testAutoRestart(t *testing.T, w *world) {
+	const namespace, neighbour = "auto", "auto-neighbour"
+	w.withAuth(t, namespace, "secret/data/auto")
+	w.create(t, neighbour)
+	withClaim := func(claim string) string {
+		return usesVariable + ", volumes: [{name: data, persistentVolumeClaim: {claimName: " + claim + "}}]"
+	}
+	manifests := workload("Deployment", namespace, "variable", "", usesVariable) +
+		workload("StatefulSet", namespace, "volume", "", usesNothing+", volumes: [{name: v, secret: {secretName: db}}]") +
+		workload("DaemonSet", namespace, "init", "", usesNothing+", initContainers: [{name: i, image: none, envFrom: [{secretRef: {name: db}}]}]") +
+		workload("Deployment", namespace, "pull", "", usesNothing+", imagePullSecrets: [{name: db}]") +
+		workload("Deployment", namespace, "unrelated", "", usesNothing) +
+		workload("Deployment", neighbour, "neighbour", "", usesVariable) +
+		workload("Deployment", namespace, "shared", "", withClaim("many")) +
+		workload("Deployment", namespace, "no-surge", "strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}},", withClaim("once")) +
+		workload("Deployment", namespace, "listed", "", withClaim("once")) +
+		workload("Deployment", namespace, "exclusive", "", withClaim("once"))
+	for name, mode := range map[string]string{"once": "ReadWriteOnce", "many": "ReadWriteMany"} {
+		manifests += fmt.Sprintf("---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s}, "+
+			"spec: {accessModes: [%s], resources: {requests: {storage: 1Mi}}}}\n", name, namespace, mode)
+	}
+	w.kubectl(t, manifests, "apply", "-f", "-")
+
+	w.vault.KV.Put("secret/auto", map[string]any{"password": canary + "1", "note": "a"})
+	w.apply(t, resource("VaultSecret", namespace, "db", `{vaultAuthRef: auth, refreshAfter: 1s, source: {kv: {path: secret/auto}},
+  target: {name: db}, restartPolicy: {auto: true, keys: [password]}, rolloutRestartTargets: [{kind: Deployment, name: listed}]}`))
+	w.secretStatus(t, namespace, "db", "Valid", "holds version 1")
+	w.vault.KV.Put("secret/auto", map[string]any{"password": canary + "1", "note": "b"})
+	w.secretStatus(t, namespace, "db", "Valid", "holds version 2")
+	if got := w.restarts(t, namespace); len(got) > 0 {
+		t.Errorf("restarted for the first data, or for a key that is not watched: %v", got)
+	}
+
+	w.vault.KV.Put("secret/auto", map[string]any{"password": canary + "2", "note": "b"})
+	w.secretStatus(t, namespace, "db", v1beta1.ReasonRestartFailed, "Deployment exclusive was not restarted", "set its strategy to Recreate")
+	first := w.restarts(t, namespace)
+	if got, want := slices.Sorted(maps.Keys(first)), strings.Fields("init listed no-surge shared variable volume"); !slices.Equal(got, want) {
+		t.Errorf("restarted %v, want %v", got, want)
+	}
+
+	// The advice works, and restarts none of the others again.
+	w.edit(t, &appsv1.Deployment{}, namespace, "exclusive", `{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}`)
+	w.secretStatus(t, namespace, "db", "Valid", "holds version 3")
+	first["exclusive"] = first["variable"]
+	if got := w.restarts(t, namespace); !maps.Equal(got, first) {
+		t.Errorf("the restarts are %v, want %v", got, first)
+	}
+	if got := w.restarts(t, neighbour); len(got) > 0 {
+		t.Errorf("restarted in another namespace: %v", got)
+	}
+
+	w.apply(t, resource("VaultStaticSecret", namespace, "blind", `{vaultAuthRef: auth, mount: secret, type: kv-v2, path: auto,
+  hmacSecretData: false, restartPolicy: {auto: true}, destination: {name: blind, create: true}}`))
+	w.status(t, &v1beta1.VaultStaticSecret{}, namespace, "blind", v1beta1.ReasonInvalidSpec, "remove hmacSecretData")
+}
