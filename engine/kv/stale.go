@@ -16,6 +16,7 @@ type Reason string
 // The reasons.
 const (
 	Expired             Reason = "expired"
+	Expiring            Reason = "expiring"
 	RotationDue         Reason = "rotation_due"
 	InvalidSetting      Reason = "invalid_setting"
 	CertificateExpired  Reason = "certificate_expired"
@@ -25,7 +26,7 @@ const (
 
 // Finding is one reason why a secret is stale.
 type Finding struct {
-	Reason  Reason `json:"reason" help:"Why the secret is stale: expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
+	Reason  Reason `json:"reason" help:"Why the secret is stale: expired, expiring, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
 	Date    string `json:"date" help:"UTC date when the secret or certificate expires, or when the rotation became due. If the reason is 'unread', this is the day of the last read or the day when read tracking started, whichever is later. If the reason is 'invalid_setting', the date is empty."`
 	Message string `json:"message"`
 }
@@ -56,8 +57,9 @@ func (s Status) reasons() (reasons []Reason) {
 type StaleQuery struct {
 	Path          string // a secret or folder, without a trailing slash; "": the whole mount
 	Now           time.Time
-	UnreadDays    int64 // 0: no secret is reported as unread
-	ExpiresWithin time.Duration
+	UnreadDays    int64                  // 0: no secret is reported as unread
+	ExpiresWithin time.Duration          // for certificates
+	ExpiryNotice  time.Duration          // how long before its expires_at a secret is reported as expiring
 	TrackedSince  engine.Day             // reads up to this day may be missing
 	MayRead       func(path string) bool // takes an API path below the mount
 	MayList       func(path string) bool // whether the caller may learn that name; nil: every name
@@ -137,8 +139,12 @@ func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string,
 
 func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
 	problems := e.applyCustom(r.custom)
-	if !e.ExpiresAt.IsZero() && !q.Now.Before(e.ExpiresAt) {
+	switch {
+	case e.ExpiresAt.IsZero():
+	case !q.Now.Before(e.ExpiresAt):
 		findings = append(findings, Finding{Expired, formatDate(e.ExpiresAt), "expired at " + e.ExpiresAt.Format(time.RFC3339)})
+	case !q.Now.Add(q.ExpiryNotice).Before(e.ExpiresAt):
+		findings = append(findings, Finding{Expiring, formatDate(e.ExpiresAt), "expires at " + e.ExpiresAt.Format(time.RFC3339)})
 	}
 
 	current, _ := r.version(r.current)

@@ -138,6 +138,7 @@ func (m *Monitor) checkMount(ctx context.Context, ref mountRef, since engine.Day
 		Now:           time.Now(),
 		UnreadDays:    defaultUnreadDays,
 		ExpiresWithin: defaultExpiresWithin,
+		ExpiryNotice:  defaultExpiryNotice,
 		TrackedSince:  since,
 		MayRead:       func(string) bool { return true },
 	}

@@ -18,6 +18,7 @@ import (
 const (
 	defaultUnreadDays    = 90
 	defaultExpiresWithin = 30 * 24 * time.Hour
+	defaultExpiryNotice  = 7 * 24 * time.Hour
 	defaultLimit         = 1000
 	maxLimit             = 10_000
 )
@@ -42,7 +43,7 @@ type staleSecrets struct {
 func (m *Monitor) Routes() []engine.Route {
 	return []engine.Route{{
 		Path: "kv/stale",
-		Help: "List the KV secrets that have expired, are due for rotation, or have not been read recently. " +
+		Help: "List the KV secrets that have expired or expire soon, are due for rotation, or have not been read recently. " +
 			"The list also includes secrets that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
@@ -53,10 +54,10 @@ func (m *Monitor) Routes() []engine.Route {
 				Help:    "Report secrets that were not read for this many days. 0 turns this off.",
 			},
 			{
-				Name:    "expires_within",
-				Type:    engine.Duration,
-				Default: defaultExpiresWithin,
-				Help:    "Report certificates that will expire within this duration.",
+				Name: "expires_within",
+				Type: engine.Duration,
+				Help: "Report secrets and certificates that will expire within this duration. " +
+					"The default is 7 days for secrets, and 30 days for certificates.",
 			},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of entries, up to 10000."},
 		},
@@ -91,7 +92,12 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 
-	q := kv.StaleQuery{Path: path, Now: time.Now(), UnreadDays: unreadDays, ExpiresWithin: req.Data.Duration("expires_within")}
+	q := kv.StaleQuery{Path: path, Now: time.Now(), UnreadDays: unreadDays, ExpiresWithin: defaultExpiresWithin, ExpiryNotice: defaultExpiryNotice}
+	if req.Data.Has("expires_within") {
+		q.ExpiresWithin = req.Data.Duration("expires_within")
+		q.ExpiryNotice = q.ExpiresWithin
+	}
+
 	out := staleSecrets{Secrets: []staleSecret{}, Counts: map[string]int{}, TrackedSince: map[string]string{}}
 	today := engine.DayOf(q.Now)
 	var tooRecent []string
@@ -147,7 +153,9 @@ func (s *staleSecrets) truncate(limit int) {
 		return
 	}
 
-	urgency := []kv.Reason{kv.Expired, kv.CertificateExpired, kv.CertificateExpiring, kv.RotationDue, kv.InvalidSetting, kv.Unread}
+	urgency := []kv.Reason{
+		kv.Expired, kv.CertificateExpired, kv.Expiring, kv.CertificateExpiring, kv.RotationDue, kv.InvalidSetting, kv.Unread,
+	}
 	slices.SortStableFunc(s.Secrets, func(a, b staleSecret) int {
 		return slices.Index(urgency, a.Reason) - slices.Index(urgency, b.Reason)
 	})

@@ -190,7 +190,7 @@ func TestRotationAndExpiry(t *testing.T) {
 			s.putJSON(name, "v")
 		}
 		s.stopFor(2*day - time.Second)
-		s.equal(s.findings(s.Root, ""), "[secret/invalid invalid_setting]")
+		s.equal(s.findings(s.Root, ""), "[secret/a/b expiring 2000-01-03 secret/ab expiring 2000-01-03 secret/invalid invalid_setting]")
 		time.Sleep(time.Second)
 		s.equal(s.findings(s.Root, `{"path":"secret/a/"}`), "[secret/a rotation_due 2000-01-03 secret/a/b expired 2000-01-03]")
 		s.equal(s.findings(s.Root, `{"path":"secret/ab"}`), "[secret/ab expired 2000-01-03 secret/ab rotation_due 2000-01-03]")
@@ -207,6 +207,53 @@ func TestRotationAndExpiry(t *testing.T) {
 		s.equal(s.findings(s.Root, ""), "[secret/invalid invalid_setting]")
 		for _, params := range []string{`{"limit":0}`, `{"limit":10001}`, `{"unread_days":-1}`, `{"expires_within":30}`, `{"path":"cubbyhole"}`, `{"path":"none"}`} {
 			s.Fails(engine.Invalid, "", s.Root, engine.Read, "sys/kv/stale", params)
+		}
+	})
+}
+
+func TestExpiringSecrets(t *testing.T) {
+	withServer(t, storage.NewMem(), func(s server) {
+		s.putJSON("cert", s.certificate(20*day))
+		for name, settings := range map[string]string{
+			"custom": `{"custom_metadata":{"expires_at":"2000-01-03"}}`,
+			"later":  `{"expires_at":"2000-01-08T00:00:01Z"}`,
+			"past":   `{"expires_at":"1999-01-01"}`,
+			"week":   `{"expires_at":"2000-01-08"}`,
+		} {
+			s.putJSON(name, "v")
+			s.write("secret/metadata/"+name, settings)
+		}
+
+		const (
+			cert   = "secret/cert certificate_expiring 2000-01-21"
+			custom = "secret/custom expiring 2000-01-03"
+			later  = "secret/later expiring 2000-01-08"
+			past   = "secret/past expired 1999-01-01"
+			week   = "secret/week expiring 2000-01-08"
+		)
+		for params, want := range map[string][]string{
+			``:                         {cert, custom, past, week},
+			`{"expires_within":"10d"}`: {custom, later, past, week},
+			`{"expires_within":"3d"}`:  {custom, past},
+			`{"expires_within":0}`:     {past},
+			`{"limit":1}`:              {past},
+			`{"limit":3}`:              {custom, past, week},
+		} {
+			if got := s.findings(s.Root, params); !slices.Equal(got, want) {
+				t.Errorf("with %s, got %q, want %q", params, got, want)
+			}
+		}
+	})
+}
+
+func TestEventsBeforeAndAtExpiry(t *testing.T) {
+	withServer(t, storage.NewMem(), func(s server) {
+		s.write("secret/metadata/app/db", `{"expires_at":"2000-01-08"}`)
+
+		for _, reason := range []string{"expiring", "expired"} {
+			s.equal(s.eventsWithin(2*time.Minute, "sys/events/subscribe/*"), "[kv-v2/stale secret/metadata/app/db map[reason:"+reason+"] false]")
+			s.equal(s.gauges(), "[[{namespace root} {mount_point secret/} {reason "+reason+"}] 1]")
+			s.stopFor(7 * day)
 		}
 	})
 }

@@ -2676,7 +2676,7 @@ export interface components {
             name: string;
             /** @description Path of the secret, including its mount. The 'vault kv' commands accept this path. */
             path: string;
-            /** @description Why the secret is stale: expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
+            /** @description Why the secret is stale: expired, expiring, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
             reason: string;
         };
         StaleStaleSecrets: {

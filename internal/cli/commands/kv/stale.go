@@ -15,12 +15,12 @@ import (
 
 func staleCommand() *cli.Command {
 	return &cli.Command{
-		Name: "stale", Synopsis: "List secrets that are unused or due for rotation", Activity: "Checking secrets",
+		Name: "stale", Synopsis: "List secrets that are unused, expiring or due for rotation", Activity: "Checking secrets",
 		Usage: "[options] [PATH]", Max: 1, Output: cli.Formatted,
 		Help: `
-Lists stale secrets. A secret is stale if its rotate_after or expires_at has passed. It is also stale if it has not
-been read for a long time, or if it contains a certificate that expires soon. PATH is a mount, folder or secret.
-Without PATH, the command checks all KV mounts.
+Lists stale secrets. A secret is stale from a week before its expires_at, or once its rotate_after has passed. It is
+also stale if it has not been read for a long time, or if it contains a certificate that expires soon. PATH is a
+mount, folder or secret. Without PATH, the command checks all KV mounts.
 
     $ {cmd}
     $ {cmd} -unread-days=30 secret/apps`,
@@ -31,7 +31,7 @@ Without PATH, the command checks all KV mounts.
 			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. Pass 0 to disable this check.")
 			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000. A secret has one row for each reason why it is stale.")
 			f.Var(&expiresWithin, "expires-within",
-				"List a secret if it contains a certificate that expires within this time. The default is 30d.")
+				"List secrets and certificates that expire within this time. The default is 7d for secrets, and 30d for certificates.")
 
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
 				query := url.Values{"unread_days": {strconv.Itoa(*unreadDays)}, "limit": {strconv.Itoa(*limit)}}

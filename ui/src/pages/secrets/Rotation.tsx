@@ -86,8 +86,14 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
         code
         autoFocus
       />
-      <TextField label="Expires at" field="expires_at" hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time." {...bind('expires_at')} code />
-      <p className="muted">After its due date, a secret is reported as stale, but it can still be read. To remove a setting, leave its field empty.</p>
+      <TextField
+        label="Expires at"
+        field="expires_at"
+        hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time. The secret is reported a week earlier. A new version does not move the date."
+        {...bind('expires_at')}
+        code
+      />
+      <p className="muted">A due or expired secret is reported as stale, but it can still be read. To remove a setting, leave its field empty.</p>
     </ActForm>
   )
 }

@@ -7,7 +7,7 @@ import { StaleSecrets } from './StaleSecrets'
 /** All stale secrets, with a choice of path and thresholds. */
 export default function StalePage() {
   const client = useQueryClient()
-  const [input, setInput] = useState({ path: '', unread_days: '90', expires_within: '30d' })
+  const [input, setInput] = useState({ path: '', unread_days: '90', expires_within: '' })
   const [filter, setFilter] = useState(input)
   const bind = (name: keyof typeof input) => ({ value: input[name], onChange: (value: string) => setInput({ ...input, [name]: value }) })
   const submit = async () => (filter === input ? client.invalidateQueries({ queryKey: ['stale'] }) : setFilter(input))
@@ -16,7 +16,7 @@ export default function StalePage() {
       <PageHead
         above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
         title="Stale secrets"
-        about="KV secrets that have expired, are due for rotation, or have not been read recently. Secrets with a certificate that expires soon are listed too."
+        about="KV secrets that have expired or expire soon, are due for rotation, or have not been read recently. Secrets with a certificate that expires soon are listed too."
       />
       <div className="stack">
         <div className="card pad">
@@ -31,7 +31,7 @@ export default function StalePage() {
                 required
                 {...bind('unread_days')}
               />
-              <TextField label="Certificates that expire within" hint="For example 30d." required {...bind('expires_within')} code />
+              <TextField label="Expires within" hint="For example 14d. Leave empty for 7d, or 30d for certificates." {...bind('expires_within')} code />
             </div>
           </ActForm>
         </div>

@@ -13,10 +13,10 @@ export const staleSecrets = (filter: StaleFilter, limit: number) =>
   queryOptions({
     ...reportOptions,
     queryKey: ['stale', filter, limit],
-    queryFn: ({ signal }) => read('sys/kv/stale', { signal, query: { ...filter, limit } }),
+    queryFn: ({ signal }) => read('sys/kv/stale', { signal, query: { ...filter, expires_within: filter.expires_within || undefined, limit } }),
   })
 
-const urgency = ['expired', 'certificate_expired', 'certificate_expiring', 'rotation_due', 'invalid_setting', 'unread']
+const urgency = ['expired', 'certificate_expired', 'expiring', 'certificate_expiring', 'rotation_due', 'invalid_setting', 'unread']
 
 export const mostUrgentFirst = (secrets: StaleSecret[]) => [...secrets].sort((a, b) => urgency.indexOf(a.reason) - urgency.indexOf(b.reason))
 
