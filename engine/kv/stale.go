@@ -106,6 +106,12 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 	})
 }
 
+// CheckStale returns the status of one secret, which need not exist. It ignores q.Path and q.MayList, and asks q.MayRead only about the data.
+func CheckStale(ctx context.Context, req *engine.Request, q StaleQuery, name string) (Status, error) {
+	_, dataPath := apiPaths(req.Mount, name)
+	return q.check(ctx, req, name, q.MayRead(dataPath))
+}
+
 func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string, mayReadData bool) (Status, error) {
 	status := Status{Name: name}
 	s, err := openPath(ctx, req, name)

@@ -51,6 +51,8 @@ var warningCodes = []string{
 	"seal_own_cluster",
 	"seal_unhealthy",
 	"seals_apply_in_progress",
+	"secret_expired",
+	"secret_expiring",
 	"too_few_nodes",
 	"unreadable_policy",
 	"version_mismatch",

@@ -16,6 +16,7 @@ import (
 func healthy(nodes int) Facts {
 	now := time.Now()
 	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Listed: now, Rehearsed: now}}}
+	f.SecretExpiry = &SecretExpiry{Notice: 7 * 24 * time.Hour}
 	for i := range nodes {
 		local := &Local{Files: &Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
 		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,

@@ -35,6 +35,8 @@ type Facts struct {
 	FullQuotas                                     []LeaseQuota
 	Ceremonies                                     Ceremonies
 
+	SecretExpiry *SecretExpiry // nil if it is unknown
+
 	Errors map[string]error // by check: why its facts are incomplete
 
 	cleared string // the ID of the only member that the report may disrupt, or "" for any

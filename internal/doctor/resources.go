@@ -43,6 +43,7 @@ func (f Facts) checkResources(c *Check) {
 	if len(f.Members) > 1 {
 		c.Summary += fmt.Sprintf(" Clocks are within about %s of the active node's.", duration(MaxSkew))
 	}
+	f.checkSecretExpiry(c)
 }
 
 // LeaseQuota is a lease count quota.

@@ -71,14 +71,14 @@ and ranges of five minutes bridge a failover. A failed scrape or a deleted pod h
   annotations:
     summary: The servers of {{ .release }} hold different data
     description: "Delete no volume: it may have the only copy of a write. For the server's name and the fix, run: vault operator doctor"
-{{- /* A finding does not alert while its likely cause does, or an alert of the next two groups, which names the schedule or seal. */}}
+{{- /* A finding does not alert while its likely cause does, or an alert of the next three groups, which names the schedule, seal or mount. */}}
 - alert: StrongroomFinding
   expr: |-
     strongroom:findings:lasting{ {{- $own }},code!="node_sealed"}
     {{- range $code, $cause := dict "node_not_checked" "data_mismatch|node_sealed|node_unreachable|version_mismatch" "node_not_ready" "audit_failing|data_damaged|storage_missing" "too_few_nodes" "node_sealed" }}
     unless (strongroom:findings:lasting{code="{{ $code }}"} and on () strongroom:findings:lasting{ {{- $own }},code=~"{{ $cause }}"})
     {{- end }}
-    {{- range $alert, $codes := dict "DataMismatch" "data_mismatch" "BackupMissing" "backup_missing" "BackupFailing" "backup_failing|backup_not_rehearsed" "BackupStale" "backup_stale" "SealUnhealthy" "seal_unhealthy|seal_own_cluster" "SealChangePending" "seal_change_pending|seals_apply_in_progress" }}
+    {{- range $alert, $codes := dict "DataMismatch" "data_mismatch" "BackupMissing" "backup_missing" "BackupFailing" "backup_failing|backup_not_rehearsed" "BackupStale" "backup_stale" "SealUnhealthy" "seal_unhealthy|seal_own_cluster" "SealChangePending" "seal_change_pending|seals_apply_in_progress" "SecretsDue" "secret_expired|secret_expiring" }}
     unless (strongroom:findings:lasting{code=~"{{ $codes }}"} and on (namespace) last_over_time(ALERTS{alertname="Strongroom{{ $alert }}"}[12m]))
     {{- end }}
   annotations:

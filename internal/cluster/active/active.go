@@ -83,6 +83,8 @@ type Session struct {
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
+	Expiry *stale.ExpiryCounter // active node only
+
 	mounts    *mount.Manager
 	plugins   *pluginmount.Host
 	schedules *schedule.Scheduler

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/request/stale"
 )
 
 // start starts the active node's background work, which runs until s is closed.
@@ -18,6 +19,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
+	s.Expiry = stale.NewExpiryCounter(s.Stale)
 
 	if c.Trial {
 		context.AfterFunc(ctx, s.schedules.WatchChanges()) // a snapshot that is saved by hand must show its changes too
@@ -44,6 +46,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"record the time": c.ifClockChecked(keeper.Update)})
 	})
 	s.done.Go(func() { s.Stale.Run(ctx) })
+	s.done.Go(func() { s.Expiry.Run(ctx) })
 }
 
 // startExternalJobs starts the backups, the engines' background tasks and the plugins.

@@ -31,6 +31,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
 	allowsCached := maxAge > 0
 	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, allowsCached) })
+	checks.Go(func() { f.SecretExpiry = s.Expiry.Count(ctx, allowsCached) })
 	checks.Go(func() { f.Ceremonies, ceremoniesErr = c.Ceremonies.InProgress(ctx) })
 
 	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)

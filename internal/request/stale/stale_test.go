@@ -438,13 +438,7 @@ func TestScanOf100000Secrets(t *testing.T) {
 	race.SkipSlow(t)
 	probe := &heapProbe{Store: activetest.NewLazy()}
 	withServer(t, probe, func(s server) {
-		s.write("secret/metadata/app/db", `{"custom_metadata":{"expires_at":"1999-01-01"}}`)
-		prefix := s.storagePrefix("secret") + "s/"
-		e, err := s.Store.Get(t.Context(), prefix+"app/db")
-		s.noError(err)
-		for i := range 100_000 {
-			s.noError(s.Store.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: fmt.Sprintf("%s%05d", prefix, i), Value: e.Value}}}))
-		}
+		s.add100000ExpiredSecrets()
 		s.equal(s.read("sys/kv/stale")["total"], "100001")
 		if growth := probe.sizes[1] - probe.sizes[0]; growth > 2<<20 {
 			t.Errorf("the heap grew by %d bytes during the scan", growth)

@@ -95,6 +95,8 @@ func TestVaultReportAlerts(t *testing.T) {
 		}, firing{14: "Finding/warning/seal_unhealthy"}},
 		"a seal alerts once": {"", timeline{report: always, finding(0, "power", "seal_unhealthy", "critical"): before, `vault_seal_healthy{pod="vault-1"}`: "0x29 1x40"},
 			firing{15: "SealUnhealthy/critical/", 30: ""}},
+		"an expiring secret alerts once": {"", timeline{report: always, finding(0, "resources", "secret_expiring", "warning"): always,
+			`vault_kv_stale_secrets{pod="vault-0",reason="expiring"}`: always}, firing{15: "SecretsDue/warning/"}},
 		"a bucket in the cluster": {"", timeline{report: always, finding(0, "backup", "backup_missing", "critical"): always,
 			`vault_autosnapshots_last_success_age_seconds{pod="vault-0"}`: always}, firing{14: "Finding/critical/backup_missing"}},
 		"a finding becomes critical": {"", timeline{report: always, finding(0, "resources", "disk_space", "warning"): always, finding(0, "resources", "disk_space", "critical"): after},

@@ -40,6 +40,24 @@ func TestWrongClocks(t *testing.T) {
 	run("deleted versions stay deleted", one, deletedVersionsStayDeleted)
 	run("periodic work resumes after a correction", one, periodicWorkResumes)
 	run("backups outlast wrong clocks", one, backupsOutlastWrongClocks)
+	run("expiry warnings follow the corrected clock", one, expiryFollowsTheClock)
+}
+
+func expiryFollowsTheClock(s *site) {
+	const cachedReport = "sys/doctor?cached=true"
+	n := s.Nodes[0]
+	s.put("secret/metadata/app", fmt.Sprintf(`{"expires_at":%q}`, time.Now().Add(2*day).Format(time.RFC3339)))
+
+	for offset, jump := range map[time.Duration]string{year: "went forward", -year: "clock_wrong"} {
+		s.setClocks(offset)
+		s.await(n, "sys/doctor", jump)
+		if report := s.get(n, "sys/doctor"); strings.Contains(report, "secret_expir") {
+			s.t.Errorf("with the clock off by %s: %s", offset, report)
+		}
+
+		s.setClocks(0)
+		s.await(n, cachedReport, "secret_expiring")
+	}
 }
 
 func bootOnAnyDate(s *site) {

@@ -143,7 +143,7 @@ func followCertificateAdvice(t *testing.T, d *days) {
 	t.Helper()
 	local := &doctor.Local{TLSIssuer: doctor.IssuedByChart, Certificates: []doctor.Reading{{Status: doctor.Warning}}}
 	member := doctor.Member{Active: true, Responds: true, Address: "open-vault-0.open-vault-internal:8201", Local: local}
-	report := doctor.Evaluate(doctor.Facts{Namespace: tlsSpace, Members: []doctor.Member{member}})
+	report := doctor.Evaluate(doctor.Facts{Namespace: tlsSpace, Members: []doctor.Member{member}, SecretExpiry: new(doctor.SecretExpiry)})
 
 	for line := range strings.Lines(report.Check(doctor.Resources).Findings[0].Fix) {
 		command, _, _ := strings.Cut(line, ";  #")

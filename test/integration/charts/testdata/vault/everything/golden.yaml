@@ -1090,6 +1090,7 @@ spec:
             unless (strongroom:findings:lasting{code=~"data_mismatch"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomDataMismatch"}[12m]))
             unless (strongroom:findings:lasting{code=~"seal_change_pending|seals_apply_in_progress"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealChangePending"}[12m]))
             unless (strongroom:findings:lasting{code=~"seal_unhealthy|seal_own_cluster"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSealUnhealthy"}[12m]))
+            unless (strongroom:findings:lasting{code=~"secret_expired|secret_expiring"} and on (namespace) last_over_time(ALERTS{alertname="StrongroomSecretsDue"}[12m]))
           annotations:
             summary: vault/vault reports {{ $labels.code }}
             description: "For the cause and the fix, run: vault operator doctor"
