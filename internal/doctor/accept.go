@@ -26,6 +26,7 @@ var warningCodes = []string{
 	"generate_root_in_progress",
 	"heartbeat_failing",
 	"heartbeat_misconfigured",
+	"issuer_expiry",
 	"kit_ca_differs",
 	"lease_quota_full",
 	"manual_unseal",

@@ -36,6 +36,8 @@ type Facts struct {
 	Ceremonies                                     Ceremonies
 
 	SecretExpiry *SecretExpiry // nil if it is unknown
+	Issuers      []Issuer
+	IssuersError error
 
 	Errors map[string]error // by check: why its facts are incomplete
 

@@ -107,6 +107,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cluster/unseal/monitor.go":               "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/rewrap.go":                "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/verify/rehearse.go":              "wrapped keys and an encrypted record, as a snapshot has them",
+		"engine/pki/expiry.go":                             "names in certificates",
 		"auth/cert/ocsp.go":                                "names in certificates",
 		"auth/cert/ocspparse.go":                           "hashes of a CA's name and public key",
 		"internal/core/policy/inspect.go":                  "rules of two versions of a policy",

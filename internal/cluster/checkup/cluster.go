@@ -38,6 +38,7 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
 	f.AppsRoleFallbackTTL, appsErr = s.AppsRoleFallbackTTL(ctx)
+	f.Issuers, f.IssuersError = s.ActiveIssuers(ctx)
 
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
