@@ -31,12 +31,14 @@ func (c *Collector) collectFacts(ctx context.Context, s *active.Session, maxAge 
 	checks.Go(func() { f.Members = c.memberFacts(ctx, m, maxAge) })
 	allowsCached := maxAge > 0
 	checks.Go(func() { f.Schedules, schedulesErr = s.CheckSchedules(ctx, allowsCached) })
+	checks.Go(func() { f.SecretExpiry = s.Expiry.Count(ctx, allowsCached) })
 	checks.Go(func() { f.Ceremonies, ceremoniesErr = c.Ceremonies.InProgress(ctx) })
 
 	f.FullQuotas, quotasErr = findFullQuotas(ctx, m.Barrier)
 	f.Keys, keysErr = describeKeys(ctx, m)
 	f.UnreadablePolicies, policiesErr = s.UnreadablePolicies(ctx)
 	f.AppsRoleFallbackTTL, appsErr = s.AppsRoleFallbackTTL(ctx)
+	f.Issuers, f.IssuersError = s.ActiveIssuers(ctx)
 
 	stuck, stuckErr := s.CountStuck(ctx)
 	failing, failingErr := lease.CountFailing(ctx, m.Barrier)
