@@ -96,6 +96,7 @@ func awaitAutomaticRestarts(t *testing.T, g *guide, before map[string]string) {
 		return err
 	})
 	expectRotated(t, g.pods, before, "cache", "probe", "web", "wiki")
+	g.run(t, shellBlocks(t, "../../../docs/guides/operator.md", "Restart pods after a change")[0], expectation{})
 }
 
 // shopPods returns the workload of each pod, by "NAME UID".
