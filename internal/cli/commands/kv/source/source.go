@@ -1,0 +1,92 @@
+// Package source enumerates the texts that kv leaks searches: files, Git's index, and a Git history.
+package source
+
+import (
+	"context"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+)
+
+// Kind says what part of a source a text is.
+type Kind string
+
+const (
+	Content Kind = "content" // of a file
+	Message Kind = "message" // of a commit or tag
+)
+
+// A Location identifies a text.
+type Location struct {
+	Kind     Kind
+	Revision string // in a history: the commit's ID, or the name of a ref that leads to no commit
+	File     string
+}
+
+// A Visitor receives the texts of a source. Names and errors come from the source, so they may contain secrets.
+type Visitor interface {
+	// Visit reads a text. It returns the reader's error, if any.
+	Visit(ctx context.Context, at Location, text io.Reader) error
+	// Skip notes something that has no text of its own, such as "submodule".
+	Skip(kind string)
+	// Fail notes why the search is incomplete.
+	Fail(err error)
+}
+
+// Files visits a file, or all below a directory. It follows a symbolic link or reads a FIFO only if that is path itself.
+func Files(ctx context.Context, path string, v Visitor) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		v.Fail(err)
+	case info.IsDir():
+		visitDirectory(ctx, path, v)
+	default:
+		visitFile(ctx, path, 0, v)
+	}
+}
+
+func visitDirectory(ctx context.Context, dir string, v Visitor) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		v.Fail(err) // it may still have returned some entries
+	}
+
+	// filepath.Join would resolve "link/.." to another directory than the kernel does.
+	prefix := strings.TrimRight(dir, "/") + "/"
+	if prefix == "./" {
+		prefix = ""
+	}
+
+	for _, entry := range entries {
+		if ctx.Err() != nil {
+			return
+		}
+
+		switch path := prefix + entry.Name(); entry.Type() {
+		case fs.ModeDir:
+			visitDirectory(ctx, path, v)
+		case fs.ModeSymlink:
+			v.Skip("symbolic link")
+		case 0:
+			visitFile(ctx, path, syscall.O_NONBLOCK, v) // it may have become a FIFO
+		default:
+			v.Skip("special file")
+		}
+	}
+}
+
+func visitFile(ctx context.Context, path string, flags int, v Visitor) {
+	file, err := os.OpenFile(path, os.O_RDONLY|flags, 0)
+	if err != nil {
+		v.Fail(err)
+		return
+	}
+	defer file.Close()
+
+	if err := v.Visit(ctx, Location{Kind: Content, File: path}, file); err != nil {
+		v.Fail(err)
+	}
+}
