@@ -3,6 +3,8 @@ package gateway
 import (
 	"context"
 	"errors"
+
+	"github.com/strongroom/strongroom/engine"
 )
 
 // respond finishes a request whose last attempt returned resp and err, and audits the response.
@@ -26,10 +28,16 @@ func (g *Gateway) respond(ctx context.Context, x *exchange, resp *Response, err 
 		return out, err
 	}
 
-	if v := x.audit.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
+	if v := x.audit.last; v != nil && v.engReq != nil && countsAsUse(v.engReq) {
 		g.reads.Record(v.engReq, x.start)
 	}
 	return out, nil
+}
+
+// countsAsUse reports whether req read a KV secret in order to use it. "kv leaks" reads all secrets, which would hide the unused ones.
+// The header is not named X-Strongroom-*, because a standby does not forward those.
+func countsAsUse(req *engine.Request) bool {
+	return req.SecretRead.Name != "" && req.Header.Get("X-Vault-No-Read-Tracking") != "true"
 }
 
 // finish does what must follow the commit: it creates a leased secret, runs the handler's hook, and waits for revocations.
