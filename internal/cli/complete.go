@@ -93,6 +93,8 @@ func (c *Command) candidates(ctx context.Context, sys IO, path, before []string,
 		return contextNames(sys)
 	case command == "policy write" && len(before) > 0 && !strings.HasPrefix(before[len(before)-1], "-"):
 		return nil // the shell completes the file name
+	case command == "kv leaks" && (len(before) == 0 || before[len(before)-1] != "-path"):
+		return nil // likewise
 	}
 	ctx, cancel := context.WithTimeout(ctx, completePatience)
 	defer cancel()

@@ -35,6 +35,8 @@ func TestComplete(t *testing.T) {
 		{"vault read auth/u", nil, "auth/userpass/\n"},
 		{"vault policy read d", nil, "default\ndev\n"},
 		{"vault policy write x d", nil, ""},
+		{"vault kv leaks s", nil, ""},
+		{"vault kv leaks -path s", nil, "secret/\n"},
 		{"vault completion ", nil, "bash\nfish\nzsh\n"},
 		{"vault auth tune ", nil, "token/\nuserpass/\n"},
 		{"vault operator init ", nil, ""},

@@ -23,7 +23,7 @@ secret's path within the mount. Alternatively, pass one path that starts with th
     $ {program} kv get secret/app`,
 		Sub: []*cli.Command{
 			copyCommand(), deleteCommand(), destroyCommand(), diffCommand(), editCommand(),
-			enableVersioningCommand(), getCommand(), listCommand(), metadataGroup(), moveCommand(),
+			enableVersioningCommand(), getCommand(), leaksCommand(), listCommand(), metadataGroup(), moveCommand(),
 			patchCommand(), putCommand(), rollbackCommand(), staleCommand(), undeleteCommand(),
 		},
 	}

@@ -28,10 +28,9 @@ func (k *kvClient) walk(ctx context.Context, root cli.KVPath, query url.Values) 
 
 	hasListedRoot := false
 	tree, err := cli.KVWalker{
-		List:    list,
-		IsFatal: affectsAllPaths,
-		// A listing has U+FFFD in place of bytes that are not UTF-8.
-		IsUsable: func(entry string) bool { return !strings.ContainsRune(entry, utf8.RuneError) },
+		List:     list,
+		IsFatal:  affectsAllPaths,
+		IsUsable: isExactEntry,
 		Progress: func(found int) {
 			hasListedRoot = true
 			k.status.Set("Listing: " + cli.CountOf(found, "secret"))
@@ -42,6 +41,9 @@ func (k *kvClient) walk(ctx context.Context, root cli.KVPath, query url.Values) 
 	}
 	return tree, explainStop(ctx, err)
 }
+
+// isExactEntry reports whether a listed entry is the real name. A listing has U+FFFD in place of bytes that are not UTF-8.
+func isExactEntry(entry string) bool { return !strings.ContainsRune(entry, utf8.RuneError) }
 
 // listTree is kv list -recursive.
 func listTree(ctx context.Context, c *cli.Call, client *api.Client, mount, arg string, p cli.Page) error {
