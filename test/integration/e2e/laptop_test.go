@@ -66,6 +66,12 @@ func workOnLaptop(t *testing.T, g *guide, password string) {
 	g.follow(t, "Run a program", []expectation{{prints: []string{`^debug <masked>$`}}})
 	g.does(t, `vault run -env-file=dev.env -- printenv DB_PASSWORD | grep -Fx 'correct $horse'`)
 
+	g.does(t, "git init -q && git config user.name Ann && git config user.email ann@example.com")
+	g.follow(t, "Keep secrets out of Git", []expectation{
+		{prints: []string{`^\.env:2  secret/dev/shop#DB_PASSWORD  current$`, `^refused$`}},
+	})
+	g.does(t, "git rm -q --cached .env && git add dev.env && git commit -q -m 'Add settings'")
+
 	g.does(t, "TOKEN=$(vault print token)\nVAULT_TOKEN=$TOKEN vault token lookup")
 	g.follow(t, "Log out", []expectation{{prints: []string{`^Success! Revoked`}}})
 	g.does(t, `[[ $(VAULT_TOKEN=$TOKEN vault token lookup 2>&1) == *"invalid token"* ]]`)
