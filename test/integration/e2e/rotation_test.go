@@ -96,7 +96,10 @@ func awaitAutomaticRestarts(t *testing.T, g *guide, before map[string]string) {
 		return err
 	})
 	expectRotated(t, g.pods, before, "cache", "probe", "web", "wiki")
-	g.run(t, shellBlocks(t, "../../../docs/guides/operator.md", "Restart pods after a change")[0], expectation{})
+
+	recipe := shellBlocks(t, "../../../docs/guides/operator.md", "Restart pods after a change")[0]
+	recipe.Output.Text = strings.Replace(recipe.Output.Text, "2 days", "… …", 1)
+	g.run(t, recipe, expectation{prints: []string{`^shop/StatefulSet/cache +version 2$`}})
 }
 
 // shopPods returns the workload of each pod, by "NAME UID".

@@ -3,6 +3,7 @@ package kv
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/clitest"
@@ -23,7 +24,8 @@ func TestUses(outer *testing.T) {
 		read   = "GET sys/kubernetes/consumers/v2/data/db"
 	)
 	t := newTreeTest(outer, startTreeServer(outer))
-	t.put(`{"password":"s3cret-value"}`, "v2/db", "v2/db", "v1/db", "v2/team/a")
+	t.put(`{"password":"first-s3cret-value"}`, "v2/db", "v1/db", "v2/team/a")
+	t.put(`{"password":"second-s3cret-value"}`, "v2/db")
 
 	t.kv("uses v2/db", 0, "No operator reports a use of v2/db", "Reports may be missing")
 	t.kv("uses v2/team/", 2, "not a folder")
@@ -41,6 +43,12 @@ func TestUses(outer *testing.T) {
 	t.kv("uses v2/db", 0, "shop/Deployment/web       version 2", "shop/Deployment/worker    version 1: not restarted since the change")
 	t.kv("uses -format=json -mount=v2 db", 0, `"status": "behind"`)
 	t.kv("uses -wait -timeout=1s v2/db", 2, "not known to have version 2 of v2/db: shop/Deployment/worker\n")
+
+	t.login("v2/metadata/db read", "v2/data/db read")
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	t.writeFile(file, "first-s3cret-value", "second-s3cret-value")
+	t.kv("leaks -path=v2/db "+file, 1,
+		"old version 1; may still be used by shop/Deployment/worker\n", "current; used by shop/Deployment/web, shop/Deployment/worker\n")
 
 	// The wait outlasts an error, and follows a version that is written meanwhile.
 	t.at(2, read).response = clitest.Response{Status: http.StatusBadRequest, Body: `{"errors":["no active node"]}`}
