@@ -95,7 +95,8 @@ var areas = []area{
 		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/tempfile", "internal/base/timing",
 		"usertext", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
 		"internal/agent/child", "internal/agent/trust", "operator/eventstream", "operator/throttle",
-		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/backup/offsite",
+		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/storage/exportfile",
+		"internal/backup/offsite",
 		"internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "engine/transit/keywrap", "engine/kv/mergepatch",
 	}},
 	{"internal/agent", []string{

@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/storage/exportfile"
 )
 
 const importHelp = `
@@ -32,6 +33,9 @@ snapshot, an 'operator export' file, or the data directory of a stopped server. 
     $ {cmd} /vault/data
     $ {cmd} -identity=key.txt all.age
     $ gpg -d all.gpg | {cmd} -
+
+After a leak, import an export with -invalidate-tokens. No token of the old cluster then works, and nobody can forge one
+with the old cluster's keys. The old tokens stay listed, and keep their leases, until they expire or you revoke them.
 
 -namespace imports into an existing, empty namespace of a running cluster.
 
@@ -74,8 +78,8 @@ func ImportCommand() *cli.Command {
 		Setup: func(f *flag.FlagSet) cli.Action {
 			dryRun := f.Bool("dry-run", false, "Change nothing, and report what would be imported and what would be lost.")
 			failOnLoss := f.Bool("fail-on-loss", false, "Fail without changing anything if any data would be lost.")
-			identity := f.String("identity", "", "`File` with the age private key that decrypts an export.")
-			sealConfig := f.String("seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
+			var file fileOptions
+			file.registerFlags(f)
 			var old oldServer
 			old.registerFlags(f)
 			var inPlace inPlaceOptions
@@ -98,7 +102,7 @@ func ImportCommand() *cli.Command {
 						return cli.Usagef("-dry-run and -fail-on-loss do not work with -from: " +
 							"to test the import, use a throwaway server as the target")
 					}
-					if *sealConfig != "" {
+					if file.sealConfig != "" {
 						return cli.Usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 					}
 
@@ -114,10 +118,15 @@ func ImportCommand() *cli.Command {
 					"fail_on_loss": {strconv.FormatBool(*failOnLoss)},
 					"namespace":    {client.Namespace()},
 				}
-				return importFromFile(ctx, c, client, *identity, *sealConfig, options)
+				return importFromFile(ctx, c, client, file, options)
 			}).Action()
 
 			return func(ctx context.Context, c *cli.Call) error {
+				readsFile := len(c.Args) > 0 && !inPlace.isSet() && len(inPlace.configs) == 0
+				if file.invalidateTokens && !readsFile {
+					return cli.Usagef("%w", errTokensNeedExport)
+				}
+
 				if len(inPlace.configs) > 0 {
 					return dryRunTakeover(ctx, c, &inPlace, *dryRun, *failOnLoss)
 				}
@@ -130,19 +139,39 @@ func ImportCommand() *cli.Command {
 	}
 }
 
+// fileOptions are the flags of `operator import PATH`.
+type fileOptions struct {
+	identity         string
+	sealConfig       string
+	invalidateTokens bool
+}
+
+func (o *fileOptions) registerFlags(f *flag.FlagSet) {
+	f.StringVar(&o.identity, "identity", "", "`File` with the age private key that decrypts an export.")
+	f.StringVar(&o.sealConfig, "seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
+	f.BoolVar(&o.invalidateTokens, "invalidate-tokens", false, "Replace the token keys of an export, so that every client must log in again.")
+}
+
 // importFromFile imports the snapshot, data directory or export that the argument names.
-func importFromFile(ctx context.Context, c *cli.Call, client *api.Client, identity, sealConfig string, fields url.Values) error {
+func importFromFile(ctx context.Context, c *cli.Call, client *api.Client, o fileOptions, fields url.Values) error {
 	ctx, stop := cli.CancelOnHangup(ctx)
 	defer stop()
 
-	file, err := openImport(c, c.Args[0], identity)
+	file, err := openImport(c, c.Args[0], o.identity)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 
+	if o.invalidateTokens {
+		if !file.isExport() {
+			return cli.Usagef("%w", errTokensNeedExport)
+		}
+		file.ReadSeeker = &tokenInvalidator{source: file.ReadSeeker}
+	}
+
 	if !file.isExport() {
-		keys, err := collectKeyFields(ctx, c, file, sealConfig)
+		keys, err := collectKeyFields(ctx, c, file, o.sealConfig)
 		if err != nil {
 			return err
 		}
@@ -150,6 +179,9 @@ func importFromFile(ctx context.Context, c *cli.Call, client *api.Client, identi
 	}
 
 	report, err := sendImport(ctx, client, &cli.UploadBody{From: file, Progress: c.StatusLine.Counter("Uploading", 0)}, fields)
+	if transport, ok := errors.AsType[*url.Error](err); ok && errors.Is(err, exportfile.ErrDamaged) {
+		return cli.Responsef("Nothing was imported, because %v", transport.Err)
+	}
 	if err != nil {
 		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. "+
 			"If they are missing, run this command again.")
