@@ -38,6 +38,11 @@ func (s *Server) authenticate(r *http.Request) *failure {
 		return fail(400, "InvalidArgument", "Authorization")
 	}
 	id, scope, region, signedHeaders, signature := m[1], m[2], m[3], m[4], m[5]
+
+	s.mu.Lock()
+	keyID, secretKey := s.AccessKeyID, s.SecretAccessKey
+	s.mu.Unlock()
+
 	signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
 	switch r2 := s.options.Region == ""; {
 	case r2 && !slices.Contains([]string{"auto", "us-east-1", ""}, region):
@@ -46,16 +51,16 @@ func (s *Server) authenticate(r *http.Request) *failure {
 		f := fail(400, "AuthorizationHeaderMalformed", "the region '%s' is wrong; expecting '%s'", region, s.Region)
 		f.Region = s.Region
 		return f
-	case id != s.AccessKeyID && r2:
+	case id != keyID && r2:
 		return fail(401, "Unauthorized", "Unauthorized")
-	case id != s.AccessKeyID:
+	case id != keyID:
 		return fail(403, "InvalidAccessKeyId", "The access key ID %s is unknown.", id)
 	case err != nil || s.now().Sub(signed).Abs() > 15*time.Minute:
 		return fail(403, "RequestTimeTooSkewed", "The request's time is too far from the server's.")
 	case r.Header.Get("X-Amz-Security-Token") != s.options.SessionToken:
 		return fail(400, "InvalidToken", "The token %s is invalid.", r.Header.Get("X-Amz-Security-Token"))
 	}
-	key := []byte("AWS4" + s.SecretAccessKey)
+	key := []byte("AWS4" + secretKey)
 	toSign := fmt.Sprintf("AWS4-HMAC-SHA256\n%s\n%s\n%x", r.Header.Get("X-Amz-Date"), scope, sha256.Sum256([]byte(canonicalRequest(r, signedHeaders))))
 	for _, part := range append(strings.Split(scope, "/"), toSign) {
 		mac := hmac.New(sha256.New, key)

@@ -203,4 +203,11 @@ func (s *Server) Requests() []Request {
 	return slices.Clone(s.requests)
 }
 
+// ReplaceKey revokes the access key, and accepts this one instead.
+func (s *Server) ReplaceKey(id, secret string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.AccessKeyID, s.SecretAccessKey = id, secret
+}
+
 func (s *Server) now() time.Time { return s.options.Now().Add(s.options.ClockOffset).UTC() }
