@@ -136,7 +136,8 @@ func (f *forcedRevocation) revokeToken(ctx context.Context, id string) error {
 
 	return retry(ctx, func() error {
 		tx := storage.Begin(f.revoker.store)
-		if err := f.revoker.QueueRevocation(ctx, tx, f.ns, id); err != nil {
+		single := selection{ns: f.ns}
+		if err := single.revokeOrQueue(ctx, f.revoker, tx, id); err != nil {
 			return err
 		}
 		return tx.Commit(ctx)

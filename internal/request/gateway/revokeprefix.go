@@ -37,6 +37,10 @@ func (r *LeaseRevoker) QueueRevocation(ctx context.Context, tx *storage.Tx, ns, 
 	}
 
 	underPrefix := selection{ns: ns, prefix: withTrailingSlash(id), request: &lease.PrefixRequest{}}
+	if err := r.tokens.At(ns).RevokeNeverExpiring(ctx, tx, underPrefix.prefix); err != nil {
+		return err
+	}
+
 	last, err := underPrefix.revokeBatch(ctx, r, tx, "")
 	if err != nil {
 		return err
