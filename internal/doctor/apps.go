@@ -1,6 +1,10 @@
 package doctor
 
-import "time"
+import (
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
+)
 
 // AppsRoleUnlimited is the code of the finding about the role apps as earlier releases created it. It does not stop the heartbeat.
 const AppsRoleUnlimited = "apps_role_unlimited"
@@ -25,5 +29,5 @@ func (f Facts) checkAppsRole(c *Check) {
 
 	c.add(Warning, "apps_role_unlimited", fix,
 		"The role apps has no token_max_ttl, so a deleted namespace's token can read its next owner's secrets for up to %s",
-		duration(f.AppsRoleFallbackTTL))
+		timing.Describe(f.AppsRoleFallbackTTL))
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // maxBehind is how long a change may wait for its off-site backup, whatever the schedule's interval. It allows a daily schedule.
@@ -57,7 +59,7 @@ func (f Facts) checkBackup(c *Check) {
 
 	if best.Behind > maxBehind {
 		c.add(Warning, "backup_behind", "vault write "+best.path("config")+" on_change=10s",
-			"Changes have waited %s for an off-site backup", duration(best.Behind))
+			"Changes have waited %s for an off-site backup", timing.Describe(best.Behind))
 	}
 	for _, s := range usableOffsite {
 		s.checkDelay(c, f.isRecommended(s))
@@ -70,7 +72,7 @@ func (f Facts) checkBackup(c *Check) {
 			"No working seal could decrypt a snapshot on a new machine")
 	}
 	c.Summary = fmt.Sprintf("%s %s The last rehearsal passed %s ago. A restore needs %s. Keep a copy of the bucket's credentials too.",
-		best.describe(f.Now)+best.Retention.describe(f.Now), where.reason, duration(f.Now.Sub(best.Rehearsed)), keys)
+		best.describe(f.Now)+best.Retention.describe(f.Now), where.reason, timing.Describe(f.Now.Sub(best.Rehearsed)), keys)
 }
 
 func (f Facts) addBackupMissing(c *Check) {
@@ -131,14 +133,14 @@ func (s Schedule) describeBucket() string {
 func (s Schedule) describe(now time.Time) string {
 	place := s.describeBucket()
 	if age := now.Sub(s.Listed); age >= time.Minute {
-		place += ", last checked " + duration(age) + " ago,"
+		place += ", last checked " + timing.Describe(age) + " ago,"
 	}
 
 	content := "up to date"
 	if s.Behind > 0 {
-		content = duration(s.Behind) + " behind"
+		content = timing.Describe(s.Behind) + " behind"
 	}
-	return fmt.Sprintf("%s is %s, except for tokens and leases of the last %s.", place, content, duration(now.Sub(s.Taken)))
+	return fmt.Sprintf("%s is %s, except for tokens and leases of the last %s.", place, content, timing.Describe(now.Sub(s.Taken)))
 }
 
 func (s Schedule) checkDelay(c *Check, isRecommended bool) {
@@ -154,7 +156,7 @@ func (s Schedule) checkDelay(c *Check, isRecommended bool) {
 	}
 	c.add(Warning, "backup_behind", fix,
 		"Changes wait up to %s for the schedule %q, far beyond its on_change. They are too frequent for snapshots this large or slow",
-		duration(delay), s.Name)
+		timing.Describe(delay), s.Name)
 }
 
 // checkSchedule adds at most one finding. severity applies if the schedule has no usable backup.
@@ -174,7 +176,7 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 		c.add(severity, "backup_stale", fix, "The schedule %q has not stored a snapshot yet. %s", s.Name, cause)
 	case s.Stale:
 		c.add(severity, "backup_stale", fix, "The backup of the schedule %q is %s old, and the next is overdue. %s",
-			s.Name, duration(f.Now.Sub(s.Taken)), cause)
+			s.Name, timing.Describe(f.Now.Sub(s.Taken)), cause)
 	case s.Shared:
 		c.add(severity, "backup_unrestorable", f.newPrefixFix(s),
 			"The prefix of the schedule %q has snapshots of several clusters, so a restore would not choose one by itself. %s",
@@ -191,17 +193,4 @@ func (f Facts) checkSchedule(c *Check, s Schedule, severity Status) {
 	case s.Rehearsal != nil:
 		c.add(Unknown, "backup_not_rehearsed", f.repairFix(s), "The backup of the schedule %q was not rehearsed: %v", s.Name, s.Rehearsal)
 	}
-}
-
-// duration formats d in its largest fitting unit.
-func duration(d time.Duration) string {
-	switch {
-	case d < 2*time.Minute:
-		return plural(int(max(d, time.Second).Seconds()), "second")
-	case d < 2*time.Hour:
-		return plural(int(d.Minutes()), "minute")
-	case d < 48*time.Hour:
-		return plural(int(d.Hours()), "hour")
-	}
-	return plural(int(d.Hours()/24), "day")
 }

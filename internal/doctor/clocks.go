@@ -3,6 +3,7 @@ package doctor
 import (
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
@@ -40,6 +41,6 @@ func (f Facts) checkClocks(c *Check) {
 	}
 	if skewed != nil { // one finding, because every standby differs if the active node's clock is wrong
 		c.add(Warning, "clock_skew", health.ClockCommand+"  # on every machine",
-			"The clocks of the active node %s and of %s differ by up to %s", f.active().ID, nameNodes(skewed), duration(largest))
+			"The clocks of the active node %s and of %s differ by up to %s", f.active().ID, nameNodes(skewed), timing.Describe(largest))
 	}
 }

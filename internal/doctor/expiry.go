@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
@@ -36,11 +37,11 @@ func (f Facts) checkSecretExpiry(c *Check) {
 	}
 	if e.Expiring > 0 {
 		c.addEffect(f.clockCause(), Warning, "secret_expiring", moveExpiryDate,
-			"The expires_at of %s in the root namespace is within %s", plural(e.Expiring, "KV secret"), duration(e.Notice))
+			"The expires_at of %s in the root namespace is within %s", plural(e.Expiring, "KV secret"), timing.Describe(e.Notice))
 	}
 
 	c.Summary += fmt.Sprintf(" As of %s ago, no KV secret in the root namespace has an expires_at within %s.",
-		duration(e.Age), duration(e.Notice))
+		timing.Describe(e.Age), timing.Describe(e.Notice))
 }
 
 // clockCause returns "clock_wrong" if the active node's date is in doubt, and otherwise "". Its verdicts on dates are then in doubt too.

@@ -3,6 +3,8 @@ package doctor
 import (
 	"regexp"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 const (
@@ -39,7 +41,7 @@ func (f Facts) checkFiles(c *Check, m Member) {
 	case files.Unverified != "":
 		c.add(Unknown, "not_checked", rerun, "Node %s has not verified its files: %s", m.ID, files.Unverified)
 	case files.Age > fileNewsAge:
-		c.add(Unknown, "not_checked", cmd.logs(m), "Node %s has not verified its files for %s", m.ID, duration(files.Age))
+		c.add(Unknown, "not_checked", cmd.logs(m), "Node %s has not verified its files for %s", m.ID, timing.Describe(files.Age))
 	}
 }
 

@@ -1,6 +1,10 @@
 package doctor
 
-import "time"
+import (
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
+)
 
 // The codes of the findings about the heartbeat itself, which do not stop its pings.
 const (
@@ -42,7 +46,7 @@ func (f Facts) checkHeartbeat(c *Check) {
 			f.editHeartbeat(active)
 		c.add(Warning, "heartbeat_failing", fix, "The heartbeat was not delivered to its %s", h.DeliveryError)
 	case !h.PingedAt.IsZero():
-		c.Summary += " The monitor accepted a heartbeat " + duration(f.Now.Sub(h.PingedAt)) + " ago."
+		c.Summary += " The monitor accepted a heartbeat " + timing.Describe(f.Now.Sub(h.PingedAt)) + " ago."
 	case h.HasURL:
 		c.Summary += " The heartbeat starts at its first report without findings."
 	case h.HasFailureURL:

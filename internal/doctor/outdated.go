@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 const (
@@ -25,11 +27,11 @@ func (r Restore) isWithin(d time.Duration, now time.Time) bool {
 
 func (r Restore) describe(now time.Time) string {
 	text := fmt.Sprintf("The data was restored %s ago, from a snapshot taken at %s",
-		duration(now.Sub(r.Restored)), r.Taken.UTC().Format(time.RFC3339))
+		timing.Describe(now.Sub(r.Restored)), r.Taken.UTC().Format(time.RFC3339))
 	if r.Taken.After(r.Restored) {
 		return text + ". Its age is unknown, because a clock was wrong."
 	}
-	return text + ", which was then " + duration(r.Restored.Sub(r.Taken)) + " old."
+	return text + ", which was then " + timing.Describe(r.Restored.Sub(r.Taken)) + " old."
 }
 
 // WithRestore describes a recent restore, whatever the findings are.
@@ -52,7 +54,7 @@ func (f Facts) checkOutdatedData(c *Check) {
 	if age := last.Restored.Sub(last.Taken); age > maxBehind && last.isWithin(warnOfRestoreFor, f.Now) {
 		c.add(Warning, "restored_old_snapshot",
 			"# Check other buckets and recovery kits for a newer snapshot, before clients write here. If you chose this one, wait a day\n"+rerun,
-			"This cluster was restored from a snapshot that was %s old, and lacks any changes from that period", duration(age))
+			"This cluster was restored from a snapshot that was %s old, and lacks any changes from that period", timing.Describe(age))
 	}
 
 	for _, l := range f.UnmarkedLocations {

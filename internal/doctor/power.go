@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 func (f Facts) checkPower(c *Check) {
@@ -29,7 +31,8 @@ func (f Facts) checkPower(c *Check) {
 		c.add(Warning, "manual_unseal", fix, "A power cut needs a person, who unseals the nodes with %s", f.Keys.describeShares())
 	}
 
-	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.", duration(f.oldestVerification()))
+	c.Summary = fmt.Sprintf("Every node can unseal itself, and verified its data files about %s ago.",
+		timing.Describe(f.oldestVerification()))
 	if slices.ContainsFunc(members, Member.needsTransit) {
 		c.Summary += " That needs the transit server. Whether it comes back without this cluster was not checked."
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/shirou/gopsutil/v4/disk"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 func (f Facts) checkResources(c *Check) {
@@ -41,7 +43,7 @@ func (f Facts) checkResources(c *Check) {
 	c.Summary = "No lease revocation or password rotation is stuck, and no lease quota is full. " +
 		"No data disk, log disk or listener certificate is running out. CA files, and other namespaces' secrets and PKI issuers, are not checked."
 	if len(f.Members) > 1 {
-		c.Summary += fmt.Sprintf(" Clocks are within about %s of the active node's.", duration(MaxSkew))
+		c.Summary += fmt.Sprintf(" Clocks are within about %s of the active node's.", timing.Describe(MaxSkew))
 	}
 	f.checkSecretExpiry(c)
 	f.checkIssuers(c)

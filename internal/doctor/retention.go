@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
 )
 
 // Retention describes the history that a schedule keeps.
@@ -24,10 +26,10 @@ type Shortfall struct {
 // describe returns sentences with a leading space, or "".
 func (r Retention) describe(now time.Time) (text string) {
 	if r.Snapshots > 0 {
-		text = fmt.Sprintf(" The history reaches back %s, with %s.", duration(now.Sub(r.Oldest)), plural(r.Snapshots, "snapshot"))
+		text = fmt.Sprintf(" The history reaches back %s, with %s.", timing.Describe(now.Sub(r.Oldest)), plural(r.Snapshots, "snapshot"))
 	}
 	if r.Minimum > 0 {
-		text += fmt.Sprintf(" No token can lower the retention below %s.", duration(r.Minimum))
+		text += fmt.Sprintf(" No token can lower the retention below %s.", timing.Describe(r.Minimum))
 	}
 	return text
 }

@@ -133,7 +133,7 @@ func expectRotated(t *testing.T, p *pods, before map[string]string, restarted ..
 		}
 
 		name, _, _ := strings.Cut(pod, " ")
-		got := p.kubectl(t, "exec", "-n", "shop", name, "--", "sh", "-c", "printenv password || cat /db/password")
+		got := p.kubectl(t, "exec", "-n", "shop", name, "--", "sh", "-c", `echo "${password:-$(cat /db/password)}"`)
 		if strings.TrimSpace(got) != rotatedPassword {
 			t.Errorf("pod %s has the password %q", name, got)
 		}
