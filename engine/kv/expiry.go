@@ -21,6 +21,8 @@ type expiry struct {
 	Created     stamp         `json:"created_time"`
 	RotateAfter time.Duration `json:"rotate_after,omitempty"`
 	ExpiresAt   time.Time     `json:"expires_at,omitzero"`
+
+	hasInvalidDate bool // set by applyCustom
 }
 
 func (s *secret) loadExpiry(ctx context.Context) (expiry, error) {
@@ -109,6 +111,7 @@ func (e *expiry) applyCustom(encoded []byte) (problems []string) {
 	if e.ExpiresAt.IsZero() {
 		e.ExpiresAt, err = parseExpiresAt(custom["expires_at"])
 		if err != nil {
+			e.hasInvalidDate = true
 			problems = append(problems, fmt.Sprintf("custom_metadata has expires_at=%q: %v", custom["expires_at"], err))
 		}
 	}

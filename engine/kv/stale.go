@@ -35,6 +35,8 @@ type Finding struct {
 type Status struct {
 	Name     string
 	Findings []Finding
+	// HasInvalidDate is set if the finding InvalidSetting is about expires_at.
+	HasInvalidDate bool
 
 	usage    usage
 	readable bool // the current version is not deleted
@@ -134,7 +136,8 @@ func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string,
 		if err != nil {
 			return status, err
 		}
-		status.Findings = q.checkExpiry(&s.record, e)
+		status.Findings = q.checkExpiry(&s.record, &e)
+		status.HasInvalidDate = e.hasInvalidDate
 	}
 	if mayReadData {
 		status.Findings = append(status.Findings, q.checkCertificates(s.data)...)
@@ -143,7 +146,7 @@ func (q StaleQuery) check(ctx context.Context, req *engine.Request, name string,
 	return status, nil
 }
 
-func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
+func (q StaleQuery) checkExpiry(r *record, e *expiry) (findings []Finding) {
 	problems := e.applyCustom(r.custom)
 	switch {
 	case e.ExpiresAt.IsZero():

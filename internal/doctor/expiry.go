@@ -13,6 +13,7 @@ import (
 type SecretExpiry struct {
 	Expired  int
 	Expiring int // within Notice
+	Invalid  int // not a date
 	Notice   time.Duration
 	Age      time.Duration // of the scan
 }
@@ -34,6 +35,10 @@ func (f Facts) checkSecretExpiry(c *Check) {
 	if e.Expired > 0 {
 		c.addEffect(f.clockCause(), Warning, "secret_expired", moveExpiryDate,
 			"The expires_at of %s in the root namespace has passed", plural(e.Expired, "KV secret"))
+	}
+	if e.Invalid > 0 {
+		c.add(Warning, "secret_expired", moveExpiryDate,
+			"The expires_at of %s in the root namespace is not a valid date, and may have passed", plural(e.Invalid, "KV secret"))
 	}
 	if e.Expiring > 0 {
 		c.addEffect(f.clockCause(), Warning, "secret_expiring", moveExpiryDate,

@@ -17,6 +17,7 @@ func TestSecretExpiry(t *testing.T) {
 	}{
 		"both":                    {both, func(*Facts) {}},
 		"no scan":                 {"unknown not_checked", func(f *Facts) { f.SecretExpiry = nil }},
+		"an invalid date":         {"warning secret_expired", func(f *Facts) { f.SecretExpiry = &SecretExpiry{Invalid: 1} }},
 		"old dates are accepted":  {"warning secret_expiring", func(f *Facts) { f.AcceptedWarnings = []string{"secret_expired"} }},
 		"the clock has jumped":    {"warning clock_wrong", func(f *Facts) { f.ClockOffset = 365 * day }},
 		"a weekend of downtime":   {both, func(f *Facts) { f.ClockOffset = 2 * day }},

@@ -48,7 +48,7 @@ func (f Facts) checkIssuers(c *Check) {
 	}
 
 	if len(f.Issuers) > 0 {
-		c.Summary += " No PKI issuer in use in the root namespace is due for replacement."
+		c.Summary += " No PKI issuer in use in the root namespace is due for replacement, judged by the chain in its mount."
 	}
 }
 

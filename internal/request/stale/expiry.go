@@ -174,7 +174,13 @@ func (c *ExpiryCounter) recount(ctx context.Context, scan *expiryScan) *doctor.S
 			return nil // every sample was corrected, and the other secrets may have been too
 		}
 	}
-	return &doctor.SecretExpiry{Expired: counts[kv.Expired], Expiring: counts[kv.Expiring], Notice: defaultExpiryNotice, Age: scan.age()}
+	return &doctor.SecretExpiry{
+		Expired:  counts[kv.Expired],
+		Expiring: counts[kv.Expiring],
+		Invalid:  counts[kv.InvalidSetting],
+		Notice:   defaultExpiryNotice,
+		Age:      scan.age(),
+	}
 }
 
 func (c *ExpiryCounter) currentReason(ctx context.Context, sample expirySample) (kv.Reason, error) {
@@ -200,8 +206,12 @@ func expiryQuery() kv.StaleQuery {
 	}
 }
 
-// expiryReason returns kv.Expired, kv.Expiring or "". It ignores rotate_after, because nothing stops working on that day.
+// expiryReason returns the reason that is about expires_at, or "". It ignores rotate_after, because nothing stops working on that day.
 func expiryReason(status kv.Status) kv.Reason {
+	if status.HasInvalidDate {
+		return kv.InvalidSetting
+	}
+
 	for _, f := range status.Findings {
 		if f.Reason == kv.Expired || f.Reason == kv.Expiring {
 			return f.Reason

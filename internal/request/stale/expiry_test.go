@@ -40,7 +40,7 @@ func TestOnlyTheRootNamespacesDatesCount(t *testing.T) {
 		s.putDated("team/secret", "a", `{"expires_at":"1999-01-01"}`)
 		s.putDated("secret", "later", `{"expires_at":"2000-01-09"}`)
 		s.putDated("secret", "rotated", `{"rotate_after":"1s"}`)
-		s.putDated("secret", "invalid", `{"custom_metadata":{"expires_at":"soon"}}`)
+		s.putDated("secret", "invalid", `{"custom_metadata":{"rotate_after":"soon"}}`)
 		s.putJSON("tls", s.certificate(-day))
 		time.Sleep(time.Second)
 		s.equal(s.countExpiry(fresh), "0 expired, 0 expiring")
@@ -48,6 +48,9 @@ func TestOnlyTheRootNamespacesDatesCount(t *testing.T) {
 		s.putDated("secret", "past", `{"expires_at":"1999-01-01"}`)
 		s.putDated("secret", "custom", `{"custom_metadata":{"expires_at":"2000-01-03"}}`)
 		s.equal(s.countExpiry(fresh), "1 expired, 1 expiring")
+
+		s.putDated("secret", "unreadable", `{"custom_metadata":{"expires_at":"2000-01-03 12:00"}}`)
+		s.equal(fmt.Sprint(s.Session.Expiry.Count(t.Context(), fresh).Invalid), "1")
 	})
 }
 
