@@ -1,15 +1,18 @@
 package operator_test
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -82,7 +85,17 @@ func testAutoRestart(t *testing.T, w *world) {
 		t.Errorf("restarted %v, want %v", got, want)
 	}
 
-	// The advice works, and restarts none of the others again.
+	// The advice works. The retries spare a newer workload, and one whose annotation has changed since its restart.
+	first["init"] = "2000-01-01T00:00:00Z"
+	w.edit(t, &appsv1.DaemonSet{}, namespace, "init",
+		`{"spec":{"template":{"metadata":{"annotations":{"`+v1beta1.RestartedAtAnnotation+`":"2000-01-01T00:00:00Z"}}}}}`)
+	poll.Within(t, limit, func() error {
+		if time.Now().Add(-time.Second).UTC().Format(time.RFC3339) <= first["variable"] {
+			return errors.New("the second of the restart has not passed")
+		}
+		return nil
+	})
+	w.kubectl(t, workload("Deployment", namespace, "newer", "", usesVariable), "apply", "-f", "-")
 	w.edit(t, &appsv1.Deployment{}, namespace, "exclusive", `{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}`)
 	w.secretStatus(t, namespace, "db", "Valid", "holds version 3")
 	first["exclusive"] = first["variable"]
@@ -91,6 +104,16 @@ func testAutoRestart(t *testing.T, w *world) {
 	}
 	if got := w.restarts(t, neighbour); len(got) > 0 {
 		t.Errorf("restarted in another namespace: %v", got)
+	}
+
+	// Pods that started on a Secret that is taken over have other data.
+	w.plain(t, namespace, "manual", map[string]string{"password": "manual"})
+	w.kubectl(t, workload("Deployment", namespace, "manual", "", strings.Replace(usesVariable, "db", "manual", 1)), "apply", "-f", "-")
+	w.apply(t, resource("VaultSecret", namespace, "manual", `{vaultAuthRef: auth, source: {kv: {path: secret/auto}},
+  target: {name: manual, overwrite: true}, restartPolicy: {auto: true}}`))
+	w.secretStatus(t, namespace, "manual", "Valid")
+	if w.restarts(t, namespace)["manual"] == "" {
+		t.Error("no restart after a takeover that changed the data")
 	}
 
 	w.apply(t, resource("VaultStaticSecret", namespace, "blind", `{vaultAuthRef: auth, mount: secret, type: kv-v2, path: auto,

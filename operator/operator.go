@@ -196,7 +196,7 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 	if err := share(mgr, hub, options); err != nil {
 		return err
 	}
-	told, err := registerReports(mgr, pool, hub, options)
+	consumerReporter, err := registerReports(mgr, pool, hub, options)
 	if err != nil {
 		return err
 	}
@@ -223,7 +223,8 @@ func register(ctx context.Context, mgr manager.Manager, options Options) error {
 		}
 	}
 	shapes := transform.Library{Reader: kube, Permits: auths.Permits, Namespaces: options.Namespaces, ExcludeRaw: options.ExcludeRaw}
-	return registerKinds(ctx, mgr, core{kube: kube, live: live, pool: pool, hub: hub, auths: auths, shapes: shapes, reporter: reporter, told: told}, options.Namespaces, concurrency)
+	shared := core{kube: kube, live: live, pool: pool, hub: hub, auths: auths, shapes: shapes, reporter: reporter, told: consumerReporter}
+	return registerKinds(ctx, mgr, shared, options.Namespaces, concurrency)
 }
 
 // share has the replicas work on a part of the namespaces each, if there is more than one shard.

@@ -212,9 +212,12 @@ type SyncStatus struct {
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
 	// RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
-	// restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
+	// restarted.
 	// +optional
 	RestartingMAC string `json:"restartingMAC,omitempty"`
+	// RestartedWorkloads lists the workloads that the current restart has reached, as KIND/NAME. A retry skips them.
+	// +optional
+	RestartedWorkloads []string `json:"restartedWorkloads,omitempty"`
 	// RestartedVersion is the value that secretVersion had when the workloads were last restarted.
 	// +optional
 	RestartedVersion string `json:"restartedVersion,omitempty"`

@@ -565,10 +565,16 @@ spec:
                 description: RestartedVersion is the value that secretVersion had
                   when the workloads were last restarted.
                 type: string
+              restartedWorkloads:
+                description: RestartedWorkloads lists the workloads that the current
+                  restart has reached, as KIND/NAME. A retry skips them.
+                items:
+                  type: string
+                type: array
               restartingMAC:
                 description: |-
                   RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
-                  restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
+                  restarted.
                 type: string
               secretMAC:
                 description: |-

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -33,10 +34,11 @@ type candidate struct {
 	} `json:"spec"`
 }
 
-// Find returns the workloads in a namespace that need a restart to read target, which has the form KIND/NAME. It omits those in listed.
-// It goes on after an error, so the result is valid with one. Errors are Problems: RestartFailed.
+// Find returns the workloads in a namespace that need a restart to read target, which has the form KIND/NAME. It omits those in listed,
+// and those created after notAfter, unless that is zero. It goes on after an error, so the result is valid with one.
+// Errors are Problems: RestartFailed.
 func (w Workloads) Find(
-	ctx context.Context, namespace, target string, listed []v1beta1.RolloutRestartTarget,
+	ctx context.Context, namespace, target string, listed []v1beta1.RolloutRestartTarget, notAfter time.Time,
 ) ([]v1beta1.RolloutRestartTarget, error) {
 	var found []v1beta1.RolloutRestartTarget
 	var firstErr error
@@ -44,13 +46,14 @@ func (w Workloads) Find(
 		candidates, err := w.list(ctx, kind, namespace)
 		if err != nil {
 			firstErr = cmp.Or[error](firstErr, condition.Problemf(v1beta1.ReasonRestartFailed,
-				"cannot find the workloads of the kind %s for restartPolicy.auto: %v", kind, err))
+				"cannot list %ss for restartPolicy.auto: %v", kind, err))
 		}
 
 		for _, c := range candidates {
 			needsRestart := workload.UseOf(&c.Spec.Template.Spec, target) > workload.Pulled
 			isListed := slices.ContainsFunc(listed, func(t v1beta1.RolloutRestartTarget) bool { return t.Kind == kind && c.matches(t) })
-			if !needsRestart || isListed {
+			isNewer := !notAfter.IsZero() && c.CreationTimestamp.After(notAfter)
+			if !needsRestart || isListed || isNewer {
 				continue
 			}
 

@@ -4,6 +4,7 @@
 package restart
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -66,7 +67,7 @@ func Wait(status *v1beta1.SyncStatus, policy *v1beta1.RestartPolicy, now time.Ti
 }
 
 // Begin notes in the status that a restart for data marked now begins. It returns the restart's time, and whether this
-// restart already began and missed a workload. A resumed restart keeps its time, which changes nothing where it arrived. A
+// restart already began and missed a workload. A resumed restart keeps its time. A
 // new one is later than the last by a second at least, for a workload that gets the same time again does not restart.
 // Times are whole seconds, as a status holds them.
 func Begin(status *v1beta1.SyncStatus, mark Mark, now time.Time) (at time.Time, again bool) {
@@ -78,6 +79,7 @@ func Begin(status *v1beta1.SyncStatus, mark Mark, now time.Time) (at time.Time, 
 		at = last.Add(time.Second)
 	}
 	status.RestartingMAC, status.LastRestartTime = mark.MAC, &metav1.Time{Time: at}
+	status.RestartedWorkloads = nil
 	return at, false
 }
 
@@ -92,6 +94,9 @@ type Workloads struct {
 	Live   client.Reader          // workloads are not cached
 	Count  *prometheus.CounterVec // restarts by kind of workload and result; see NewCounter
 	Again  bool                   // what is reached may have been before, and is not counted
+	// Done lists the workloads to skip, as KIND/NAME, and gets those that are restarted. It may be nil.
+	// Patching one again with the same time would restart it if anyone has changed the annotation since.
+	Done *[]string
 }
 
 // NewCounter counts restarts of workloads.
@@ -115,7 +120,7 @@ func kindOf(name string) (schema.GroupVersionKind, bool) {
 // are Problems: RestartFailed, which names the first.
 func (w Workloads) Restart(ctx context.Context, namespace string, targets []v1beta1.RolloutRestartTarget, at time.Time) (int, error) {
 	var first error
-	done := make(map[string]bool)
+	done := cmp.Or(w.Done, new([]string))
 	for _, target := range targets {
 		gvk, ok := kindOf(target.Kind)
 		if !ok {
@@ -126,11 +131,12 @@ func (w Workloads) Restart(ctx context.Context, namespace string, targets []v1be
 			first = err
 		}
 		for _, name := range names {
-			if key := target.Kind + "/" + name; !done[key] {
+			if key := target.Kind + "/" + name; !slices.Contains(*done, key) {
 				err = w.one(ctx, gvk, types.NamespacedName{Namespace: namespace, Name: name}, at)
 				result := "failed"
 				if err == nil {
-					done[key], result = true, "done"
+					*done = append(*done, key)
+					result = "done"
 				}
 				if err != nil || !w.Again {
 					w.Count.WithLabelValues(target.Kind, result).Inc()
@@ -144,7 +150,7 @@ func (w Workloads) Restart(ctx context.Context, namespace string, targets []v1be
 			first = failed(target.Kind, target.Name, err)
 		}
 	}
-	return len(done), first
+	return len(*done), first
 }
 
 func (w Workloads) names(ctx context.Context, gvk schema.GroupVersionKind, namespace string, target v1beta1.RolloutRestartTarget) ([]string, error) {

@@ -3,7 +3,6 @@ package syncer
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -28,71 +27,102 @@ func (r *syncRun) recordDataChange(ctx context.Context, content *Content, step t
 	}
 
 	changes := slices.Clone(status.DataChanges)
-	change := v1beta1.DataChange{MAC: r.dataMAC(content)}
-	if len(content.Versions) <= 1 {
-		change.Version = content.Version
-	}
 	if status.SourcePath != content.Path {
 		for i := range changes {
 			changes[i].Version = "" // of another secret
 		}
 	}
+	changes = r.addForeignData(changes)
+
+	change := v1beta1.DataChange{MAC: r.dataMAC(content.Data)}
+	if len(content.Versions) <= 1 {
+		change.Version = content.Version
+	}
 
 	if last := len(changes) - 1; last >= 0 && !r.hasNewData(content, step, changes[last].MAC, change.MAC) {
 		changes[last].Version = change.Version
 		changes[last].MAC = cmp.Or(change.MAC, changes[last].MAC) // its key may be new
-		status.DataChanges = changes
-		return
+	} else {
+		change.Time = r.dataWrittenAt(ctx)
+		changes = append(changes, change)
 	}
-
-	change.Time = metav1.NewTime(r.dataWrittenAt(ctx))
-	changes = append(changes, change)
 	status.DataChanges = changes[max(0, len(changes)-maxDataChanges):]
 }
 
-// dataMAC returns "" if the sync has no data to compare. Transient keys are left out, because they restart nothing.
-func (r *syncRun) dataMAC(content *Content) string {
-	if r.spec.NoMAC || content.Data == nil {
-		return ""
+// addForeignData records the data that this sync replaced, if someone else had written it. Pods may have started with it.
+func (r *syncRun) addForeignData(changes []v1beta1.DataChange) []v1beta1.DataChange {
+	replaced := r.outcome.replaced
+	if replaced == nil {
+		return changes
 	}
 
-	data := maps.Clone(content.Data)
-	maps.DeleteFunc(data, func(key string, _ []byte) bool { return slices.Contains(r.spec.Transient, key) })
+	foreign := v1beta1.DataChange{Time: lastWrite(replaced), MAC: r.dataMAC(replaced.Data)}
+	if r.outcome.tookOver || len(changes) == 0 {
+		return []v1beta1.DataChange{foreign} // earlier changes were another object's
+	}
+
+	last := changes[len(changes)-1]
+	isEdited := replaced.ResourceVersion != r.resource.SyncStatus().TargetResourceVersion
+	hasOwnData := r.canCompare(last.MAC, foreign.MAC) && last.MAC == foreign.MAC
+	if !isEdited || hasOwnData {
+		return changes
+	}
+	return append(changes, foreign)
+}
+
+// dataMAC returns "" if there is no data, or the status must not depend on it.
+func (r *syncRun) dataMAC(data map[string][]byte) string {
+	if r.spec.NoMAC || data == nil {
+		return ""
+	}
 	return r.known.key.MAC(data)[:changeMACLength]
+}
+
+func (r *syncRun) canCompare(formerMAC, mac string) bool {
+	return formerMAC != "" && mac != "" && !r.known.keyIsNew
 }
 
 // hasNewData does not rely on step alone, because an operator may have written the target and exited before the status.
 func (r *syncRun) hasNewData(content *Content, step target.Step, formerMAC, mac string) bool {
-	if content.Data == nil {
+	switch {
+	case content.Data == nil:
 		return false
-	}
-	if formerMAC != "" && mac != "" && !r.known.keyIsNew {
+	case r.outcome.replaced != nil:
+		return true
+	case r.canCompare(formerMAC, mac):
 		return mac != formerMAC
+	case content.Version != r.resource.SyncStatus().SecretVersion:
+		return true
 	}
-	return step != target.Keep || content.Version != r.resource.SyncStatus().SecretVersion
+
+	// A target that was deleted gets the same data again, if its version and its spec are the same.
+	return step == target.Create && (content.Version == "" || r.edited)
 }
 
-// dataWrittenAt returns a time at which the target already had its data. It is by the API server's clock, as a pod's creation is.
-// If that is unknown it uses the operator's, because a failed sync would have new credentials issued.
-func (r *syncRun) dataWrittenAt(ctx context.Context) time.Time {
+// dataWrittenAt returns a time at which the target already had its data.
+func (r *syncRun) dataWrittenAt(ctx context.Context) metav1.Time {
 	if !r.outcome.created.IsZero() {
-		return r.outcome.created
+		return metav1.NewTime(r.outcome.created)
 	}
 
-	// The API server updates a manager's time whenever that manager changes a field.
+	live, _ := r.Targets.Get(ctx, r.spec.Want) // a failed sync would have new credentials issued
+	return lastWrite(cmp.Or(live, &target.Live{}))
+}
+
+// lastWrite returns the time of the last change to an object, by the API server's clock, as a pod's creation is.
+// If the object does not say, it returns the present time.
+func lastWrite(live *target.Live) metav1.Time {
 	var times []time.Time
-	if live, _ := r.Targets.Get(ctx, r.spec.Want); live != nil {
-		for _, manager := range live.ManagedFields {
-			if manager.Time != nil {
-				times = append(times, manager.Time.Time)
-			}
+	for _, manager := range live.ManagedFields {
+		if manager.Time != nil {
+			times = append(times, manager.Time.Time)
 		}
 	}
 
 	if len(times) == 0 {
-		return time.Now().Truncate(time.Second)
+		return metav1.Now().Rfc3339Copy()
 	}
-	return slices.MaxFunc(times, time.Time.Compare)
+	return metav1.NewTime(slices.MaxFunc(times, time.Time.Compare))
 }
 
 // reportToServer passes the result of the sync to the consumer reporter.

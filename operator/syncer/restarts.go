@@ -38,10 +38,15 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	}
 	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
 
+	sameMACKey := !r.known.keyIsNew
+	if r.spec.restartsAutomatically() && r.outcome.tookOver { // its pods run on the data that was replaced
+		recordRestarted(status, restart.Mark{MAC: r.watchedKeysDigest(r.outcome.replaced.Data)})
+		sameMACKey = true
+	}
+
 	// Watching different keys does not count as a change of data.
 	formerSelection, _, _ := strings.Cut(status.RestartedMAC, ":")
 	selection, _, _ := strings.Cut(mark.MAC, ":")
-	sameMACKey := !r.known.keyIsNew
 	if formerSelection != selection || !restart.Due(status, mark, sameMACKey) {
 		recordRestarted(status, mark)
 		return nil
@@ -63,13 +68,17 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 
 	workloads := r.Workloads
 	at, again := restart.Begin(status, mark, now)
-	workloads.Again = again
+	workloads.Done = &status.RestartedWorkloads
+	var notAfter time.Time
+	if again {
+		notAfter = at // workloads that were created since have the new data
+	}
 
 	// A workload that cannot be restarted must not hold up the others.
 	var found []v1beta1.RolloutRestartTarget
 	var findErr error
 	if r.spec.restartsAutomatically() {
-		found, findErr = workloads.Find(ctx, r.resource.GetNamespace(), r.spec.Want.Ref(), r.spec.Restarts)
+		found, findErr = workloads.Find(ctx, r.resource.GetNamespace(), r.spec.Want.Ref(), r.spec.Restarts, notAfter)
 	}
 	n, restartErr := workloads.Restart(ctx, r.resource.GetNamespace(), slices.Concat(r.spec.Restarts, found), at)
 	if err := cmp.Or(restartErr, findErr); err != nil {
@@ -87,6 +96,7 @@ func recordRestarted(status *v1beta1.SyncStatus, mark restart.Mark) {
 	status.RestartedMAC = mark.MAC
 	status.RestartedVersion = mark.Version
 	status.RestartingMAC = ""
+	status.RestartedWorkloads = nil
 }
 
 // watchedKeysDigest returns "SELECTION:MAC": a hash of restartPolicy.keys, and the MAC of the keys whose change triggers a restart.

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -48,6 +49,8 @@ type knownTarget struct {
 type syncOutcome struct {
 	use        *consumers.Use
 	versions   map[string]string // see Content.Versions; set once the target has them
+	replaced   *target.Live      // the target before the write, if that changed its data
+	tookOver   bool              // replaced was not written by this resource
 	created    time.Time         // when this run created the target, or zero
 	message    string            // status message on success
 	written    bool              // the target is up to date, even if the run fails
@@ -391,6 +394,11 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 		key = nil
 	case r.known.salted && step == target.Keep && target.KeyOf(live) == nil:
 		step = target.Apply // store the key, or a restarted operator would generate different hashes
+	}
+
+	if live != nil && !maps.EqualFunc(live.Data, want.Data, bytes.Equal) {
+		r.outcome.replaced = live
+		r.outcome.tookOver = live.Annotations[v1beta1.SourceAnnotation] != want.Owner.String() && !target.Owned(live, want.Owner.UID)
 	}
 
 	if step != target.Create {

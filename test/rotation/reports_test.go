@@ -3,6 +3,7 @@
 package rotation_test
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -84,7 +86,18 @@ func (w world) startPod(t *testing.T, name, secret string) {
 	check(t, w.Kube.Status().Update(t.Context(), pod))
 }
 
-// expectUses waits until "vault kv uses" prints one line for each prefix.
+// awaitNextSecond separates a pod's start from the next change, because Kubernetes' times have whole seconds.
+func (w world) awaitNextSecond(t *testing.T) {
+	began := time.Now().Unix()
+	poll.Within(t, poll.Timeout, func() error {
+		if time.Now().Unix() == began {
+			return errors.New("the second has not passed")
+		}
+		return nil
+	})
+}
+
+// expectUses waits until "vault kv uses" prints one line for each prefix. A prefix that ends in a version is the whole line.
 func (w world) expectUses(t *testing.T, name string, prefixes ...string) {
 	t.Helper()
 	poll.Within(t, 2*time.Minute, func() error {
@@ -96,7 +109,9 @@ func (w world) expectUses(t *testing.T, name string, prefixes ...string) {
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 		matches := len(lines) == len(prefixes) && !strings.Contains(string(out), "reported by")
 		for i := 0; matches && i < len(lines); i++ {
-			matches = strings.HasPrefix(strings.Join(strings.Fields(lines[i]), " "), prefixes[i])
+			rest, hasPrefix := strings.CutPrefix(strings.Join(strings.Fields(lines[i]), " "), prefixes[i])
+			isWholeLine := unicode.IsDigit(rune(prefixes[i][len(prefixes[i])-1]))
+			matches = hasPrefix && (rest == "" || !isWholeLine)
 		}
 		if !matches {
 			return fmt.Errorf("the uses are:\n%swant:\n%s", out, strings.Join(prefixes, "\n"))
@@ -114,14 +129,26 @@ func TestReports(t *testing.T) {
 	w := newWorld(t)
 	w.put(t, "db", "first")
 	w.put(t, "api", "first")
+	w.put(t, "other", "first")
 	w.kubectl(t, vaultSecret("db", "source: {kv: {path: secret/shop/db}}")+
-		vaultSecret("both", "sources: [{kv: {path: secret/shop/db}}, {kv: {path: secret/shop/api}}]"), "apply", "-f", "-")
+		vaultSecret("both", "sources: [{kv: {path: secret/shop/db}}, {kv: {path: secret/shop/api}}]")+
+		vaultSecret("edited", "source: {kv: {path: secret/shop/other}}")+vaultSecret("deleted", "source: {kv: {path: secret/shop/other}}")+`---
+apiVersion: secrets.hashicorp.com/v1beta1
+kind: VaultStaticSecret
+metadata: {name: raw}
+spec:
+  {vaultAuthRef: auth, mount: secret, type: kv-v2, path: shop/api, refreshAfter: 2s,
+   destination: {name: raw, create: true, transformation: {includes: [^_raw$]}}}
+`, "apply", "-f", "-")
 
 	t.Log("a pod that started before reports were turned on")
 	check(t, w.StartOperator())
-	w.kubectl(t, "", "wait", "vaultsecret", "--all", "--for=condition=Ready", "--timeout=2m")
+	w.kubectl(t, "", "wait", "vaultsecret,vaultstaticsecret", "--all", "--for=condition=Ready", "--timeout=2m")
 	w.startPod(t, "old", "db")
 	w.startPod(t, "mixed", "both")
+	w.startPod(t, "raw", "raw")
+	w.startPod(t, "before-edit", "edited")
+	w.startPod(t, "before-deletion", "deleted")
 	check(t, w.Operator.Stop())
 	check(t, w.StartOperator("--report-as=prod"))
 	w.expectUses(t, "db", "shop/Pod/mixed version 1", "shop/Pod/old version 1")
@@ -130,16 +157,21 @@ func TestReports(t *testing.T) {
 	w.put(t, "api", "second")
 	w.put(t, "db", "first")
 	w.expectUses(t, "db", "shop/Pod/mixed an older version: not restarted", "shop/Pod/old version 2")
+	w.expectUses(t, "api", "shop/Pod/mixed an older version", "shop/Pod/raw version 1: not restarted")
 
 	t.Log("a change while the operator is down")
 	w.Operator.Kill()
 	w.put(t, "db", "third")
-	w.kubectl(t, "", "delete", "pod", "mixed")
+	w.kubectl(t, "", "delete", "pod/mixed", "secret/deleted")
+	w.kubectl(t, "", "patch", "secret/edited", "-p", `{"stringData":{"other":"manual"}}`)
+	w.startPod(t, "during-edit", "edited")
+	w.awaitNextSecond(t)
 	check(t, w.StartOperator("--report-as=prod"))
 	w.kubectl(t, "", "wait", "vaultsecret/db", "--for=jsonpath={.status.secretVersion}=3", "--timeout=2m")
 	w.startPod(t, "new", "db")
 	uses := []string{"shop/Secret/both version 3; no workload", "shop/Pod/new version 3", "shop/Pod/old version 2: not restarted"}
 	w.expectUses(t, "db", uses...)
+	w.expectUses(t, "other", "shop/Pod/before-deletion version 1", "shop/Pod/before-edit version 1", "shop/Pod/during-edit an older version")
 
 	t.Log("another namespace that may read the secret cannot speak for shop")
 	w.forgeReport(t)
@@ -152,14 +184,15 @@ func TestReports(t *testing.T) {
 		"-p", fmt.Sprintf(`[{"op":"remove","path":"/rules/%d"}]`, slices.Index(index, "pods")))
 	w.put(t, "api", "third")
 	check(t, w.StartOperator("--report-as=prod"))
-	w.expectUses(t, "api", "shop/Secret/both unknown: the operator cannot list its workloads")
+	w.expectUses(t, "api", "shop/Secret/both unknown: the operator cannot list its workloads", "shop/Secret/raw unknown")
 }
 
 func (w world) forgeReport(t *testing.T) {
 	check(t, w.Namespace(t.Context(), "bank"))
 	check(t, w.Write(t.Context(), "auth/kubernetes/role/bank", map[string]any{
-		"bound_service_account_names": "default", "bound_service_account_namespaces": "bank", "token_policies": "shop",
+		"bound_service_account_names": "default", "bound_service_account_namespaces": "bank", "token_policies": "shop,team",
 	}))
+	check(t, w.Root.Sys().PutPolicy("team", `path "team/secret/data/*" { capabilities = ["read"] }`))
 	jwt, err := w.Kubectl(t.Context(), "", "create", "token", "default", "--namespace=bank")
 	check(t, err)
 	login, err := w.Root.Logical().Write("auth/kubernetes/login", map[string]any{"role": "bank", "jwt": strings.TrimSpace(jwt)})
@@ -168,11 +201,15 @@ func (w world) forgeReport(t *testing.T) {
 	bank, err := w.Root.Clone()
 	check(t, err)
 	bank.SetToken(login.Auth.ClientToken)
-	response, err := bank.Logical().WriteBytes("sys/kubernetes/report", []byte(`{"cluster":"prod","instance":"a","reset":true,"resources":[
-		{"kind":"VaultSecret","namespace":"shop","name":"db","paths":["secret/data/shop/db"],"state":"Valid"},
-		{"kind":"VaultSecret","namespace":"bank","name":"api","paths":["secret/data/shop/other"],"state":"Valid"}]}`))
-	check(t, err)
-	if got := fmt.Sprint(response.Data["accepted"], " ", response.Data["dropped"]); got != "1 1" {
-		t.Errorf("accepted and dropped: %s, want one each", got)
+	check(t, w.Write(t.Context(), "sys/namespaces/team", nil))
+	for _, namespace := range []string{"", "team"} {
+		response, err := bank.WithNamespace(namespace).Logical().WriteBytes("sys/kubernetes/report", []byte(`{
+			"cluster":"prod","instance":"a","reset":true,"resources":[
+			{"kind":"VaultSecret","namespace":"shop","name":"db","paths":["secret/data/shop/db"],"state":"Valid"},
+			{"kind":"VaultSecret","namespace":"bank","name":"own","paths":["secret/data/shop/own"],"state":"Valid"}]}`))
+		check(t, err)
+		if got := fmt.Sprint(response.Data["accepted"], " ", response.Data["dropped"]); got != "1 1" {
+			t.Errorf("accepted and dropped in the namespace %q: %s, want one each", namespace, got)
+		}
 	}
 }

@@ -152,6 +152,15 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	if c.Standby {
 		return s, nil
 	}
+
+	wasEverActive, err := sys.WasEverActive(ctx, c.Store)
+	if err != nil {
+		return nil, err
+	}
+	if !wasEverActive {
+		deps.Consumers.MarkComplete()
+	}
+
 	if err := sys.NoteVersion(ctx, c.Store, c.Version, c.BuildDate); err != nil {
 		return nil, err
 	}

@@ -74,15 +74,16 @@ type Resource struct {
 
 // Report is what one process of an operator tells by one login.
 type Report struct {
-	Namespace string // of the server, by id; paths are in it
-	Tenant    string // the top-level namespace that holds it; "" is the root
-	Reporter  string // who reports, by an id that outlives the token where there is one
-	Name      string // the same, for people
-	Cluster   string
-	Instance  string // of the operator: a name of the process that no other has
-	Reset     bool   // the entries, and those of reports after this one, are all there is
-	Entries   []Entry
-	Allowed   func(path string) bool // whether the reporter may use what is there
+	Namespace     string // of the server, by id; paths are in it
+	NamespacePath string // of the same namespace, from the root
+	Tenant        string // the top-level namespace that holds it; "" is the root
+	Reporter      string // who reports, by an id that outlives the token where there is one
+	Name          string // the same, for people
+	Cluster       string
+	Instance      string // of the operator: a name of the process that no other has
+	Reset         bool   // the entries, and those of reports after this one, are all there is
+	Entries       []Entry
+	Allowed       func(path string) bool // whether the reporter may use what is there
 
 	// KubernetesNamespace is that of the reporter's service account, or "" after another login. Only it can be reported.
 	KubernetesNamespace string
@@ -102,8 +103,9 @@ type Outcome struct {
 
 // Registry holds what was reported. Safe for concurrent use.
 type Registry struct {
-	limits Limits
-	since  time.Time
+	limits  Limits
+	since   time.Time
+	isFirst bool // see MarkComplete
 
 	mu        sync.Mutex
 	reporters map[reporterKey]*reporter
@@ -119,10 +121,11 @@ type resourceKey struct{ cluster, kind, namespace, name string }
 
 // reporter is all that one login has reported in one namespace, by whichever instances.
 type reporter struct {
-	tenant    string
-	instances map[instanceKey]*instance
-	resources map[resourceKey]held
-	bytes     int
+	tenant        string
+	namespacePath string
+	instances     map[instanceKey]*instance
+	resources     map[resourceKey]held
+	bytes         int
 }
 
 type instance struct {
@@ -146,7 +149,10 @@ func New(limits Limits) *Registry {
 func (r *Registry) Since() time.Time { return r.since }
 
 // IsComplete reports whether every running operator has had time to report to this node.
-func (r *Registry) IsComplete() bool { return time.Since(r.since) >= settleTime }
+func (r *Registry) IsComplete() bool { return r.isFirst || time.Since(r.since) >= settleTime }
+
+// MarkComplete records that no earlier node can have had reports. Call it before the first request.
+func (r *Registry) MarkComplete() { r.isFirst = true }
 
 // Report takes what is reported, and renews what the instance reported before. A resource that another instance of the same
 // reporter told of in the same cluster is this one's from then on. Where Known is false nothing is taken.
@@ -159,7 +165,10 @@ func (r *Registry) Report(report Report) Outcome {
 	key := reporterKey{report.Namespace, report.Reporter}
 	of := r.reporters[key]
 	if of == nil {
-		of = &reporter{tenant: report.Tenant, instances: map[instanceKey]*instance{}, resources: map[resourceKey]held{}}
+		of = &reporter{
+			tenant: report.Tenant, namespacePath: report.NamespacePath,
+			instances: map[instanceKey]*instance{}, resources: map[resourceKey]held{},
+		}
 		r.reporters[key] = of
 	}
 	defer r.tidy(key, of)

@@ -107,13 +107,15 @@ func (r *Resource) forPath(path string) *Resource {
 // Query says what is asked for. What is empty selects nothing.
 type Query struct {
 	Namespace string // of the server, by id
-	Path      string // that the resource uses, itself or with all that is below a folder
-	Prefix    string // of one of its paths
-	Search    string // a part of its cluster, kind, name, paths or workloads, in any case
-	Cluster   string
-	Kind      string
-	State     string
-	Limit     int // 0: all
+	// NamespacePath is that of Namespace. With it, Path also finds resources that spell the path from another namespace.
+	NamespacePath string
+	Path          string // that the resource uses, itself or with all that is below a folder
+	Prefix        string // of one of its paths
+	Search        string // a part of its cluster, kind, name, paths or workloads, in any case
+	Cluster       string
+	Kind          string
+	State         string
+	Limit         int // 0: all
 }
 
 // Answer is what was found, in the order of clusters, namespaces, names and kinds.
@@ -130,17 +132,25 @@ func (r *Registry) Find(q Query) Answer {
 	now := time.Now()
 	r.mu.Lock()
 	for key, of := range r.reporters {
-		if key.namespace != q.Namespace {
+		theirs, isInScope := q.relativeTo(key.namespace, of.namespacePath)
+		if !isInScope {
 			continue
 		}
+
 		for _, h := range of.resources {
-			if !now.Before(h.of.expires) || !q.about(h.Resource) {
+			if !now.Before(h.of.expires) || !theirs.about(h.Resource) {
 				continue
 			}
 			out.States[h.State]++
-			if q.State == "" || q.State == h.State {
-				out.Resources = append(out.Resources, h.Resource)
+			if q.State != "" && q.State != h.State {
+				continue
 			}
+
+			shown := h.forPath(theirs.Path)
+			if key.namespace != q.Namespace {
+				shown.Paths = []string{q.Path} // the caller may not know the other namespace's paths
+			}
+			out.Resources = append(out.Resources, shown)
 		}
 	}
 	r.mu.Unlock()
@@ -151,23 +161,39 @@ func (r *Registry) Find(q Query) Answer {
 	if out.Total = len(out.Resources); q.Limit > 0 && out.Total > q.Limit {
 		out.Resources = out.Resources[:q.Limit]
 	}
-	for i, resource := range out.Resources {
-		out.Resources[i] = resource.forPath(q.Path)
-	}
 	return out
+}
+
+// relativeTo returns q with its Path as a reporter in another namespace spells it, such as team/secret/data/db.
+func (q Query) relativeTo(namespace, namespacePath string) (_ Query, isInScope bool) {
+	if namespace == q.Namespace {
+		return q, true
+	}
+	if q.Path == "" || namespacePath == q.NamespacePath { // the same path with another ID was a deleted namespace's
+		return q, false
+	}
+
+	q.Path, isInScope = strings.CutPrefix(q.NamespacePath+q.Path, namespacePath)
+	return q, isInScope && q.Path != ""
 }
 
 // about says whether q is about the resource, but for its State.
 func (q Query) about(r *Resource) bool {
 	return (q.Cluster == "" || q.Cluster == r.Cluster) && (q.Kind == "" || q.Kind == r.Kind) &&
-		(q.Path == "" || slices.ContainsFunc(r.Paths, func(p string) bool { return uses(p, q.Path) })) &&
+		(q.Path == "" || r.uses(q.Path)) &&
 		(q.Prefix == "" || slices.ContainsFunc(r.Paths, func(p string) bool { return strings.HasPrefix(p, q.Prefix) })) &&
 		(q.Search == "" || contains(r, q.Search))
 }
 
-// uses says whether who uses p uses path.
-func uses(p, path string) bool {
-	return p == path || strings.HasSuffix(p, "/") && strings.HasPrefix(path, p)
+// uses reports whether the resource reads path. It may read only some secrets of a folder, and Versions then names them.
+func (r *Resource) uses(path string) bool {
+	if slices.Contains(r.Paths, path) {
+		return true
+	}
+
+	_, isListed := r.Versions[path]
+	isInFolder := slices.ContainsFunc(r.Paths, func(p string) bool { return strings.HasSuffix(p, "/") && strings.HasPrefix(path, p) })
+	return isInFolder && (isListed || len(r.Versions) == 0)
 }
 
 func contains(r *Resource, low string) bool {

@@ -62,6 +62,26 @@ func TestQueryShowsOnlyItsPathsVersion(t *testing.T) {
 		versions = append(versions, resource.Name+"="+resource.PathVersion)
 	}
 	want(t, "versions", strings.Join(versions, " "), "folder=7 one=3 unversioned=")
+	want(t, "a secret that its filter omits", names(r, consumer.Query{Path: "secret/data/team/other"}), "")
+}
+
+func TestPathIsFoundFromAnyNamespace(t *testing.T) {
+	r := consumer.New(consumer.DefaultLimits)
+	r.Report(report("a", true, entry("prefixed", "team/secret/data/db", "secret/data/private"), entry("root", "secret/data/db")))
+	for id, name := range map[string]string{"t1": "inside", "t0": "deleted"} {
+		team := report("a", true, entry(name, "secret/data/db"))
+		team.Namespace, team.NamespacePath = id, "team/"
+		r.Report(team)
+	}
+
+	var got []string
+	for _, resource := range r.Find(consumer.Query{Namespace: "t1", NamespacePath: "team/", Path: "secret/data/db"}).Resources {
+		got = append(got, resource.Name+" "+strings.Join(resource.Paths, " "))
+	}
+	want(t, "in the namespace", strings.Join(got, ", "), "inside secret/data/db, prefixed secret/data/db")
+	want(t, "its whole list", r.Find(consumer.Query{Namespace: "t1", NamespacePath: "team/"}).Total, 1)
+	want(t, "by its prefix", names(r, consumer.Query{Path: "team/secret/data/db"}), "deleted inside prefixed")
+	want(t, "the root's own secret", names(r, consumer.Query{Path: "secret/data/db"}), "root")
 }
 
 func TestCompleteAfterEveryRenewal(t *testing.T) {

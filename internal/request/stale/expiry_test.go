@@ -50,7 +50,7 @@ func TestOnlyTheRootNamespacesDatesCount(t *testing.T) {
 		s.equal(s.countExpiry(fresh), "1 expired, 1 expiring")
 
 		s.putDated("secret", "unreadable", `{"custom_metadata":{"expires_at":"2000-01-03 12:00"}}`)
-		s.equal(fmt.Sprint(s.Session.Expiry.Count(t.Context(), fresh).Invalid), "1")
+		s.equal(fmt.Sprint(s.Session.Expiry.Count(s.T.Context(), fresh).Invalid), "1")
 	})
 }
 

@@ -31,6 +31,14 @@ type installed struct {
 	Installed time.Time `json:"timestamp_installed"`
 }
 
+// WasEverActive reports whether a node has served the cluster before.
+func WasEverActive(ctx context.Context, store storage.Store) (bool, error) {
+	for _, err := range store.Keys(ctx, historyPrefix, "") {
+		return true, err
+	}
+	return false, nil
+}
+
 // NoteVersion records that this version serves the cluster from now on, unless
 // it is known.
 func NoteVersion(ctx context.Context, store storage.Store, version, buildDate string) error {

@@ -89,6 +89,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		Tenant: c.Here.Tenant(), Cluster: in.Cluster, Instance: in.Instance, Reset: in.Reset, Entries: entries,
 		Allowed: func(path string) bool { return hasAnyCapability(c, path, "read", "create", "update") },
 
+		NamespacePath:       c.Here.Path,
 		KubernetesNamespace: kubernetesNamespace(c),
 	})
 	return &engine.Response{Data: reported{out, int(consumer.Period / time.Second), int(consumer.Life / time.Second)}}, nil
@@ -96,7 +97,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 
 // kubernetesNamespace returns the namespace of the caller's service account, or "". Other auth methods let the caller set metadata.
 func kubernetesNamespace(c *call.Call) string {
-	issuer := c.Routing.ByUUID(c.Token.Mount)
+	issuer := c.Home.Routing.ByUUID(c.Token.Mount)
 	if issuer == nil || issuer.Entry.Type != "kubernetes" {
 		return ""
 	}
@@ -122,7 +123,7 @@ func (r consumerRoutes) consumersOf(ctx context.Context, c *call.Call, req *engi
 	if !maySeeConsumers(c, path) {
 		return nil, engine.ErrDenied
 	}
-	return r.queryResponse(req, consumer.Query{Namespace: c.Namespace, Path: path})
+	return r.queryResponse(req, consumer.Query{Namespace: c.Namespace, NamespacePath: c.Here.Path, Path: path})
 }
 
 // maySeeConsumers reports whether the caller may see who uses the secret at path. Read access is not enough: two tenants who

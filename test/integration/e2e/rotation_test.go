@@ -59,7 +59,7 @@ func TestRotation(t *testing.T) {
 
 	// Argo CD compares in one of these two ways. Either command fails if it finds a difference.
 	p.kubectl(t, "diff", "-n", "shop", "-f", manifest)
-	p.kubectl(t, "diff", "-n", "shop", "-f", manifest, "--server-side")
+	p.kubectl(t, "diff", "-n", "shop", "-f", manifest, "--server-side", "--field-manager=argocd-controller")
 }
 
 func followLeakRunbook(t *testing.T, g *guide) {

@@ -23,6 +23,11 @@ var (
 	errCachedResponse = errors.New("the response is from a proxy's cache, and may be stale: use the server's own address")
 )
 
+// unservedPathError has the server's reason for a response without data, such as a missing mount.
+type unservedPathError string
+
+func (e unservedPathError) Error() string { return string(e) }
+
 // unknownOutcomeError is the error of a write that the server may have applied.
 type unknownOutcomeError struct{ cause error }
 
@@ -107,7 +112,7 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 	case body.Data != nil:
 		return body.Data, nil
 	case len(reasons) > 0:
-		return nil, errors.New(cli.Printable(strings.Join(reasons, " ")))
+		return nil, unservedPathError(cli.Printable(strings.Join(reasons, " ")))
 	case notFound && body.Errors != nil:
 		return nil, nil
 	}

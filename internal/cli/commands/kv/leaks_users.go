@@ -29,7 +29,7 @@ func (s *leakSearch) addUsers(ctx context.Context, k *kvClient, findings []leakF
 		}
 
 		for _, u := range uses {
-			name := s.mask(u.fullName(), "/")
+			name := s.mask(u.fullName()+u.reportedBy, "/")
 			mayHaveValue := f.IsCurrent || u.Status != statusCurrent
 			if mayHaveValue && !slices.Contains(f.UsedBy, name) {
 				f.UsedBy = append(f.UsedBy, name)

@@ -17,8 +17,8 @@ import (
 
 const (
 	usesPollInterval = 2 * time.Second
-	// reportDelay is the longest that an operator with events takes to report a new version.
-	reportDelay = 15 * time.Second
+	// firstReportDelay is how long an operator may take to report a new resource.
+	firstReportDelay = 30 * time.Second
 )
 
 func usesCommand() *cli.Command {
@@ -75,11 +75,8 @@ func listUses(ctx context.Context, c *cli.Call, k *kvClient, target cli.KVPath) 
 	}
 
 	uses := report.uses(time.Now())
-	if len(uses) == 0 {
-		c.Warn(noUsesMessage(target))
-	}
-	if !report.Complete {
-		c.Warn(incompleteMessage(report))
+	if !report.Complete || len(uses) == 0 {
+		c.Warn(explainMissingUses(report, target))
 	}
 	return c.Print(uses, func() string { return usesTable(uses) })
 }
@@ -116,13 +113,13 @@ func waitForUses(ctx context.Context, c *cli.Call, k *kvClient, target cli.KVPat
 
 		uses := report.uses(time.Now())
 		pending := pendingUses(uses)
-		if len(uses) == 0 && report.Complete {
-			return cli.Responsef("%s", noUsesMessage(target))
+		if len(uses) == 0 && report.Complete && time.Since(began) > firstReportDelay {
+			return cli.Responsef("%s", explainMissingUses(report, target))
 		}
-		if len(uses) > 0 && len(pending) == 0 && report.isSettled(time.Since(began)) {
+		if len(uses) > 0 && len(pending) == 0 && report.Complete {
 			return c.Print(uses, func() string { return usesTable(uses) })
 		}
-		c.StatusLine.Set(describeWait(pending))
+		c.StatusLine.Set(describeWait(report, pending))
 	}
 
 	if err := ctx.Err(); err != nil {
@@ -137,24 +134,17 @@ func waitForUses(ctx context.Context, c *cli.Call, k *kvClient, target cli.KVPat
 	return reportTimeout(c, report, target, timeout)
 }
 
-// isSettled reports whether no operator's report can still be missing. Soon after a failover that needs a new version,
-// which makes every operator that uses the secret report.
-func (r *usesReport) isSettled(waited time.Duration) bool {
-	if r.Complete {
-		return true
-	}
-	return r.current.written.After(r.Since) && waited >= reportDelay
-}
-
 func pendingUses(uses []use) []use {
 	return slices.DeleteFunc(slices.Clone(uses), func(u use) bool { return u.Status == statusCurrent })
 }
 
-func describeWait(pending []use) string {
-	switch len(pending) {
-	case 0:
-		return "Waiting for the operators' reports"
-	case 1:
+func describeWait(report *usesReport, pending []use) string {
+	switch {
+	case len(pending) == 0 && !report.Complete:
+		return "Waiting for all reports, up to seven minutes after the failover"
+	case len(pending) == 0:
+		return "Waiting for a report"
+	case len(pending) == 1:
 		return "Waiting for " + pending[0].fullName()
 	}
 	return fmt.Sprintf("Waiting for %s and %d more", pending[0].fullName(), len(pending)-1)
@@ -166,29 +156,30 @@ func reportTimeout(c *cli.Call, report *usesReport, target cli.KVPath, timeout t
 		return err
 	}
 
+	pending := pendingUses(uses)
+	if len(pending) == 0 {
+		return cli.Responsef("Stopped waiting after %s. %s", timeout, explainMissingUses(report, target))
+	}
+
+	failure := &cli.Error{Code: cli.ExitAPI}
 	var names []string
-	for _, u := range pendingUses(uses) {
+	for _, u := range pending {
 		names = append(names, u.fullName())
+		if u.Status == statusBehind {
+			failure.Advice = "Restart the workloads that are behind. With restartPolicy.auto, the operator does so when a watched key changes."
+		}
 	}
-	if len(names) == 0 {
-		return cli.Responsef("Stopped waiting after %s. %s", timeout, incompleteMessage(report))
-	}
-	return &cli.Error{
-		Code: cli.ExitAPI,
-		Err: cli.Responsef("After %s, these are not known to have version %s of %s: %s",
-			timeout, report.current.version, target, strings.Join(slices.Compact(names), ", ")),
-		Advice: "Restart the workloads that are behind. To have the operator do that after each change, " +
-			"set restartPolicy.auto in their resource.",
-	}
+	failure.Err = cli.Responsef("After %s, these are not known to have version %s of %s: %s",
+		timeout, report.current.version, target, strings.Join(slices.Compact(names), ", "))
+	return failure
 }
 
-func noUsesMessage(target cli.KVPath) string {
+func explainMissingUses(report *usesReport, target cli.KVPath) string {
+	if !report.Complete {
+		return fmt.Sprintf("Reports may be missing, because the active node took over at %s. All operators report within seven minutes.",
+			cli.FormatTime(report.Since))
+	}
 	return fmt.Sprintf("No operator reports a use of %s. An operator reports only if its chart sets recommended or reportAs.", target)
-}
-
-func incompleteMessage(report *usesReport) string {
-	return fmt.Sprintf("Reports may be missing, because the active node took over at %s. All operators report within seven minutes.",
-		cli.FormatTime(report.Since))
 }
 
 func usesTable(uses []use) string {

@@ -3,12 +3,15 @@ package kv
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cli"
 )
+
+const notInVault = "Vault does not have this feature."
 
 // usesReport is what the server knows of the Kubernetes resources that use one secret.
 type usesReport struct {
@@ -20,10 +23,11 @@ type usesReport struct {
 	current currentVersion
 }
 
-// currentVersion is zero if the secret has none, or the caller cannot learn it.
+// currentVersion is zero in KV version 1.
 type currentVersion struct {
-	version string
-	written time.Time
+	version   string
+	written   time.Time
+	isUnknown bool // the secret does not exist, or the caller may not read its metadata
 }
 
 type reportedResource struct {
@@ -59,6 +63,7 @@ func (k *kvClient) readUses(ctx context.Context, target cli.KVPath) (*usesReport
 		return report, nil
 	}
 
+	report.current.isUnknown = true
 	metadata, err := k.get(ctx, target.APIPath("metadata"), nil)
 	if cli.IsStatus(err, http.StatusForbidden) {
 		return report, nil // a policy can allow only the reports
@@ -80,7 +85,7 @@ func (k *kvClient) readUses(ctx context.Context, target cli.KVPath) (*usesReport
 		return nil, cli.APIError("Error reading the metadata of "+target.String(), err)
 	}
 	if version, ok := secret.Versions[secret.CurrentVersion.String()]; ok {
-		report.current = currentVersion{secret.CurrentVersion.String(), version.Created}
+		report.current = currentVersion{version: secret.CurrentVersion.String(), written: version.Created}
 	}
 	return report, nil
 }
@@ -93,7 +98,10 @@ func (k *kvClient) readReports(ctx context.Context, target cli.KVPath) (*usesRep
 		if !target.V2 {
 			advice = "The token needs update on " + target.String()
 		}
-		return nil, &cli.Error{Code: cli.ExitAPI, Err: cli.APIError(attempt, err), Advice: advice + ". Vault does not have this route."}
+		return nil, &cli.Error{Code: cli.ExitAPI, Err: cli.APIError(attempt, err), Advice: advice + ". " + notInVault}
+	}
+	if _, isUnsupported := errors.AsType[unservedPathError](err); isUnsupported {
+		return nil, cli.Responsef("This server does not keep reports of workloads. %s", notInVault)
 	}
 	if err != nil {
 		return nil, cli.APIError(attempt, err)

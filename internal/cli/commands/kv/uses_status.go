@@ -3,7 +3,6 @@ package kv
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +30,8 @@ type use struct {
 	Name      string    `json:"name"`
 	Status    useStatus `json:"status"`
 	Message   string    `json:"message"`
+
+	reportedBy string // " (reported by NAME)", unless the namespace's own service account reported it
 }
 
 func (u use) fullName() string { return cli.Printable(u.Namespace + "/" + u.Kind + "/" + u.Name) }
@@ -38,16 +39,21 @@ func (u use) fullName() string { return cli.Printable(u.Namespace + "/" + u.Kind
 // uses returns the rows of all resources, in the server's order.
 func (r *usesReport) uses(now time.Time) []use {
 	uses := []use{}
+	isListed := map[use]bool{} // a workload can use the secret through several resources
 	for _, resource := range r.Resources {
 		for _, u := range resource.uses(r.current, now) {
 			u.Cluster, u.Namespace = resource.Cluster, resource.Namespace
 			if !resource.Authenticated {
-				u.Message += " (reported by " + resource.Reporter + ")"
+				u.reportedBy = " (reported by " + cli.Printable(resource.Reporter) + ")"
+				u.Message += u.reportedBy
 			}
-			uses = append(uses, u)
+			if !isListed[u] {
+				isListed[u] = true
+				uses = append(uses, u)
+			}
 		}
 	}
-	return slices.Compact(uses)
+	return uses
 }
 
 func (r reportedResource) uses(current currentVersion, now time.Time) []use {
@@ -98,6 +104,8 @@ func (r reportedResource) describeTarget(current currentVersion) (useStatus, str
 	switch {
 	case !r.isSynced():
 		return statusUnknown, fmt.Sprintf("unknown: %s %s fails with %s", r.Kind, r.Name, r.State)
+	case current.isUnknown:
+		return statusUnknown, "unknown: it has " + versionName(r.PathVersion) + ", but the current version cannot be read"
 	case current.version == "":
 		return statusCurrent, versionName(r.PathVersion)
 	case r.PathVersion == "":

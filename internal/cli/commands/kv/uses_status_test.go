@@ -39,7 +39,7 @@ func TestUseStatuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !c.Unversioned {
-			report.current = currentVersion{vectors.Current.Version, vectors.Current.Written}
+			report.current = currentVersion{version: vectors.Current.Version, written: vectors.Current.Written}
 		}
 
 		var got []string
@@ -48,26 +48,6 @@ func TestUseStatuses(t *testing.T) {
 		}
 		if !slices.Equal(got, c.Want) {
 			t.Errorf("%s:\n%s\nwant:\n%s", c.Name, strings.Join(got, "\n"), strings.Join(c.Want, "\n"))
-		}
-	}
-}
-
-func TestReportsSettle(t *testing.T) {
-	takeover := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-	for _, c := range []struct {
-		name            string
-		complete        bool
-		written, waited time.Duration
-		want            bool
-	}{
-		{"long after a failover", true, -time.Hour, 0, true},
-		{"written before the failover", false, -time.Second, time.Minute, false},
-		{"written since, but operators have had no time", false, time.Second, time.Second, false},
-		{"written since", false, time.Second, reportDelay, true},
-	} {
-		report := usesReport{Since: takeover, Complete: c.complete, current: currentVersion{"4", takeover.Add(c.written)}}
-		if got := report.isSettled(c.waited); got != c.want {
-			t.Errorf("%s: settled is %t", c.name, got)
 		}
 	}
 }
