@@ -249,7 +249,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
             }
           />
           {found.hasNextPage && (
-            <div className="more">
+            <div className="audit-more">
               <Button busy={found.isFetchingNextPage} onPress={() => void found.fetchNextPage()}>
                 Older records
               </Button>

@@ -80,7 +80,7 @@ function PagedTable<T>({ rows, ...table }: ComponentProps<typeof Table<T>>) {
     <>
       <Table {...table} rows={rows.slice(0, limit)} />
       {rows.length > limit && (
-        <div className="more">
+        <div className="audit-more">
           <Button onPress={() => setLimit(limit * 2)}>Show more</Button>
         </div>
       )}

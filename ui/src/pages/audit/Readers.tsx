@@ -1,22 +1,17 @@
-import { useInfiniteQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useMemo, useState } from 'react'
-import { prefixFrom } from '../../api/namespace'
-import { useNamespace } from '../../api/queries'
+import { useState } from 'react'
 import { Button, counted, Empty, Loading, Name, Note, PageHead, Problem, Select } from '../../kit'
 import { Reload } from '../../kit/report'
 import { exactTime } from '../../kit/When'
 import { at, useAddress } from '../secrets/kv'
 import { OtherEngine } from '../secrets/OtherEngine'
 import { lacksDevice, periods } from './audit'
-import { Incomplete, LogStarts, missingNodes } from './Coverage'
+import { Incomplete, LogStarts } from './Coverage'
 import { NoLog } from './NoLog'
 import { ReaderTable } from './ReaderTable'
-import { exportPath, readSearch } from './readSearch'
-import { readersOf, successes } from './reads'
+import { exportPath } from './readSearch'
+import { useReaders, week } from './useReaders'
 import './audit.css'
-
-const week = '604800'
 
 /** Lists the readers of one secret from the audit log. */
 export default function Readers() {
@@ -50,23 +45,13 @@ export default function Readers() {
 }
 
 function Report({ path, period }: { path: string; period: string }) {
-  const namespace = prefixFrom('', useNamespace())
-  const found = useInfiniteQuery(readSearch(path, period))
-  const { results, readers, exports } = useMemo(() => {
-    const results = found.data?.pages.flatMap((page) => page.results) ?? []
-    const records = results.flatMap((result) => result.records)
-    return { results, readers: readersOf(records, { namespace, path }), exports: successes(records.filter((r) => r.request.path === exportPath)) }
-  }, [found.data, namespace, path])
+  const { found, results, readers, exports, gaps, isPartial } = useReaders(path, period)
 
   if (lacksDevice(found.error)) return <NoLog />
   const problem = found.error && <Problem error={found.error} retry={() => void found.refetch()} />
   const scope = found.data?.pages[0]
   if (!scope) return problem ?? <Loading what="Searching" />
 
-  const gaps = missingNodes(results)
-  if (results.some((result) => result.skipped_lines > 0)) gaps.push('Damaged or oversized records were skipped.')
-  if (found.hasNextPage) gaps.push('The search stopped early, so older reads may be missing.')
-  const isPartial = gaps.length > 0 || results.some((result) => result.log_starts.length > 0)
   const device = results[0]?.device
   const total = readers.reduce((sum, reader) => sum + reader.reads.length, 0)
 

@@ -36,7 +36,7 @@ async function start(path: string, period: string): Promise<Progress> {
 }
 
 /** Continues each pending search for a bounded number of requests. */
-async function advance(progress: Progress, signal: AbortSignal) {
+async function advance(progress: Progress, rounds: number, signal: AbortSignal) {
   const { namespace, from } = progress
   const queue = [...progress.pending]
   const next: Progress = { ...progress, pending: [] }
@@ -47,7 +47,7 @@ async function advance(progress: Progress, signal: AbortSignal) {
       signal,
       namespace,
       limit: 1000,
-      rounds: 32,
+      rounds,
       isEnough: (records) => records.length >= 10_000,
     })
     results.push(result)
@@ -61,12 +61,12 @@ async function advance(progress: Progress, signal: AbortSignal) {
   return { ...next, results }
 }
 
-/** The records that may be reads of the secret at `path`. `period` is in seconds, or '' for the whole log. */
-export const readSearch = (path: string, period: string) =>
+/** The records that may be reads of the secret at `path`. `period` is in seconds, or '' for the whole log. `rounds` limits each search's requests. */
+export const readSearch = (path: string, period: string, rounds: number) =>
   infiniteQueryOptions({
-    queryKey: ['audit', 'reads', path, period],
+    queryKey: ['audit', 'reads', path, period, rounds],
     initialPageParam: undefined as Progress | undefined,
-    queryFn: async ({ pageParam, signal }) => advance(pageParam ?? (await start(path, period)), signal),
+    queryFn: async ({ pageParam, signal }) => advance(pageParam ?? (await start(path, period)), rounds, signal),
     getNextPageParam: (last) => (last.pending.length > 0 ? last : undefined),
     staleTime: Infinity,
     gcTime: 0, // every visit searches again
