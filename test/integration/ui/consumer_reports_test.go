@@ -25,6 +25,7 @@ type told struct {
 		Kind, Namespace, Name  string
 		Paths                  []string
 		State, Version, Synced string
+		Target                 *consumers.Target
 	}
 }
 
@@ -50,7 +51,7 @@ func reporter(t *testing.T, jwt string) string {
 		for _, c := range all.Resources {
 			synced, _ := time.Parse(time.RFC3339, c.Synced) // none: never
 			tells.Tell(consumers.Resource{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}, &consumers.Use{Login: login, Paths: c.Paths},
-				consumers.State{Reason: c.State, Version: c.Version, Synced: synced})
+				consumers.State{Reason: c.State, Version: c.Version, Synced: synced, Target: c.Target})
 		}
 	}))
 	t.Cleanup(served.Close)

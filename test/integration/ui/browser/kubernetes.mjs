@@ -1,7 +1,8 @@
 // What the operator reports, by its own client: which resources in Kubernetes use which secrets.
-import { absent, api, both, check, enter, expect, keys, nodes, setting, until } from './lib.mjs'
+import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, setting, settled, tokenWith, until } from './lib.mjs'
 
 const html = '<img src=x onerror=alert(1)>'
+const rowsOf = (page, name) => page.getByRole('region', { name, exact: true }).locator('tbody tr')
 
 /** Has the operator's client report, by a login that may read secret/data/app/* and nothing else. */
 async function report(resources) {
@@ -12,6 +13,7 @@ async function report(resources) {
 export async function consumers(note) {
   let page = await enter(keys.root, '/kubernetes')
   await page.getByText('No operator is reporting to this server').waitFor()
+  await page.getByText('recommended=true').waitFor()
   await page.getByText('controller.manager.reportAs=prod').waitFor()
   await both(page, 'kubernetes-off')
 
@@ -23,9 +25,9 @@ export async function consumers(note) {
   await api('POST', 'secret/data/app/web', { data: { password: 'kubernetes-must-not-see-4711' } })
   await api('POST', 'secret/data/app/web', { data: { password: 'kubernetes-must-not-see-4712' } })
   const synced = new Date(Date.now() - 90_000).toISOString()
-  const one = (name, paths, more = {}) => ({ kind: 'VaultSecret', namespace: 'shop', name, paths, state: 'Valid', version: '2', synced, ...more })
+  const one = (name, paths, more = {}) => ({ kind: 'VaultSecret', namespace: 'app', name, paths, state: 'Valid', version: '2', synced, ...more })
   await report([
-    one('web', ['secret/data/app/web']), one('late', ['secret/data/app/web'], { version: '1' }), one('all', ['secret/data/app/']),
+    one('web', ['secret/data/app/web']), one('late', ['secret/data/app/web'], { version: '1', target: { ref: 'Secret/late' } }), one('all', ['secret/data/app/']),
     one('missing', ['secret/data/app/none'], { state: 'NotFound', version: '', synced: '' }), one('pushed', ['secret/data/app/pushed'], { kind: 'VaultPushSecret' }),
     one('foreign', ['secret/data/foreign']), one(html, ['secret/data/app/html']),
     ...Array.from({ length: 600 }, (_, i) => one(`many-${i}`, [`secret/data/app/many/${i}`])),
@@ -36,7 +38,7 @@ export async function consumers(note) {
   page = await enter(keys.root, '/kubernetes')
   const rows = page.getByRole('region', { name: 'Resources' }).locator('tbody tr')
   await page.getByText('The first 500 of 606').waitFor()
-  await page.getByRole('searchbox').fill('SHOP/m')
+  await page.getByRole('searchbox').fill('APP/m')
   await page.getByLabel('State').selectOption('NotFound')
   await expect(rows, 'what is missing is left').toHaveCount(1)
   await expect(rows, 'the row').toHaveText(/missing\s+VaultSecret.*secret\/data\/app\/none.*NotFound.*never/s, { useInnerText: true })
@@ -53,10 +55,11 @@ export async function consumers(note) {
 
   await rows.filter({ hasText: 'late' }).getByRole('link', { name: 'secret/data/app/web' }).click()
   await page.getByRole('heading', { name: 'web', level: 1 }).waitFor()
-  await page.getByRole('tab', { name: 'Kubernetes' }).click()
-  const readers = page.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr')
+  await page.getByRole('tab', { name: 'Used by' }).click()
+  await page.getByText('Sync state of 3 resources').click()
+  const readers = rowsOf(page, 'Resources')
   await expect(readers, 'who reads it').toHaveCount(3) // one of them as all below the folder
-  await page.getByText('1 resource has an older version than the current one (2).').waitFor()
+  await expect(rowsOf(page, 'Workloads').filter({ hasText: 'app/Secret/late' }), 'an operator without an index').toContainText('cannot list its workloads')
   await both(page, 'secret-kubernetes')
   await narrow()
   {
@@ -76,10 +79,135 @@ async function narrow() {
   const app = await enter(await token('reports-app'), '/secrets/secret%2F/show/app/web')
   await app.getByRole('tab', { name: 'Use it' }).waitFor()
   await app.getByRole('tab', { name: 'Data' }).waitFor()
-  await absent(app.getByRole('tab', { name: 'Kubernetes' }), 'it shows other readers')
+  await absent(app.getByRole('tab', { name: 'Used by' }), 'it shows other readers')
   await absent(app.getByRole('link', { name: 'Kubernetes' }), 'it offers the page')
   const keeper = await enter(await token('keeper'), '/secrets/secret%2F/show/app/web')
-  await keeper.getByRole('tab', { name: 'Kubernetes' }).click()
-  await expect(keeper.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr'), 'who reads it').toHaveCount(3)
+  await keeper.getByRole('tab', { name: 'Used by' }).click()
+  await expect(rowsOf(keeper, 'Workloads'), 'who reads it').toHaveCount(3)
   await absent(keeper.getByRole('link', { name: 'Kubernetes' }), 'it offers the page')
+}
+
+const markup = '<b>bold'
+
+/** Mounts an engine with the secrets shop/db and shop/unused, and reports six workloads for shop/db. Only a running operator could find them. */
+async function reportWorkloads(mount) {
+  await api('POST', `sys/mounts/${mount}`, { type: 'kv', options: { version: '2' } })
+  for (const name of ['db', 'db', 'unused']) await api('POST', `${mount}/data/shop/${name}`, { data: { password: 'secret' } })
+
+  await api('POST', `sys/auth/${mount}`, { type: 'kubernetes' })
+  await api('POST', `auth/${mount}/config`, setting.kubernetes.config)
+  await api('POST', `sys/policies/acl/${mount}`, { policy: `path "${mount}/data/*" { capabilities = ["read"] }` })
+  await api('POST', `auth/${mount}/role/app`, { bound_service_account_names: 'default', bound_service_account_namespaces: 'app', token_policies: mount })
+  const token = (await api('POST', `auth/${mount}/login`, { role: 'app', jwt: setting.kubernetes.jwt }, '')).auth.client_token
+
+  const since = new Date(Date.now() - 50 * 3_600_000).toISOString()
+  const workloads = [
+    { kind: 'Deployment', name: 'web', state: 'current' },
+    { kind: 'Deployment', name: 'worker', state: 'behind', version: '1', since },
+    { kind: 'CronJob', name: 'report', state: 'idle' },
+    { kind: 'Deployment', name: markup, state: 'not_ready' },
+    { kind: 'DaemonSet', name: 'proxy', state: 'mounted', since },
+    { kind: 'StatefulSet', name: `${mount}-queue`, state: 'current' },
+  ]
+  const resource = { kind: 'VaultSecret', namespace: 'app', name: 'db', paths: [`${mount}/data/shop/db`], state: 'Valid', version: '2', synced: new Date().toISOString(), target: 'Secret/db', workloads }
+  await api('POST', 'sys/kubernetes/report', { cluster: 'prod-eu', instance: mount, reset: true, resources: [resource] }, token)
+}
+
+const reportsUrl = /\/v1\/sys\/kubernetes\/consumers/
+
+/** Overrides some fields of the server's responses. It drops the request's cursor, which may be one of those fields. */
+async function override(page, url, fields) {
+  await page.route(url, async (route) => {
+    const response = await route.fetch({ url: route.request().url().replace(/&cursor=[^&]*/, '') })
+    const json = await response.json()
+    await route.fulfill({ response, json: { ...json, data: { ...json.data, ...fields } } })
+  })
+}
+
+/** The real value depends on how long the tests have run. */
+const setComplete = (page, complete) => override(page, reportsUrl, { complete })
+
+/** Reloads the page, and returns a list to which the paths of its API requests are added. */
+async function reloadAndRecord(page) {
+  await settled(page)
+  const paths = []
+  page.on('request', (request) => paths.push(new URL(request.url()).pathname.replace('/v1/', '')))
+  await page.reload()
+  await settled(page)
+  return paths
+}
+
+export async function workloads() {
+  await reportWorkloads('uses')
+  for (let i = 0; i < 6; i++) {
+    const { auth } = await api('POST', 'auth/token/create', { policies: ['uses'], display_name: `job${i}`, ttl: '5m' })
+    await api('GET', 'uses/data/shop/db', undefined, auth.client_token)
+  }
+  await until('the read is recorded', async () => (await api('GET', 'uses/metadata/shop/db')).data.last_read)
+  const searchPath = 'sys/internal/audit/search'
+  const warning = 'Reports may be missing'
+
+  const page = await enter(keys.root, '/secrets/uses%2F/show/shop/db?tab=metadata')
+  await setComplete(page, true)
+  const requested = await reloadAndRecord(page)
+  check(!requested.includes(searchPath), 'another tab searched the audit log')
+
+  await page.getByRole('tab', { name: 'Used by' }).click()
+  const cells = () => rowsOf(page, 'Workloads').evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent).join(' | ')))
+  await eventually(cells, [
+    'app/Deployment/web | current | version 2',
+    'app/Deployment/worker | behind | version 1: not restarted since the change 2 days ago',
+    'app/CronJob/report | current | gets version 2 at its next run',
+    `app/Deployment/${markup} | waiting | version 2, but not all of its pods are ready`,
+    'app/DaemonSet/proxy | unknown | unknown: it mounts the file, and may not have read it since the change 2 days ago',
+    'app/StatefulSet/uses-queue | current | version 2',
+  ], 'workloads')
+  await expect(rowsOf(page, 'Readers').getByRole('button'), 'the last readers').toHaveText([/job5/, /job4/, /job3/, /job2/, /job1/])
+  await absent(page.getByText(warning), 'a warning about complete reports')
+  check(!requested.includes('uses/data/shop/db'), 'the tab read the secret')
+
+  await page.getByText('Sync state of 1 resource').press('Enter')
+  await expect(rowsOf(page, 'Resources'), 'the sync state').toContainText('Valid')
+  await both(page, 'used-by', { fullPage: true, rules: true, colours: true })
+  await page.setViewportSize({ width: 360, height: 720 })
+  await both(page, 'used-by-phone', { fullPage: true })
+
+  // The page still has the metadata of version 2.
+  await api('POST', 'uses/data/shop/db', { data: { password: 'rotated' } })
+  await setComplete(page, false)
+  await page.getByRole('tab', { name: 'Access' }).click()
+  await page.getByRole('tab', { name: 'Used by' }).click()
+  await expect(rowsOf(page, 'Workloads').first(), 'after a rotation').toContainText('Secret/db does not have version 3')
+  await page.getByText(warning).waitFor()
+
+  // This log never ends.
+  const endless = await enter(keys.root, '/secrets/uses%2F/show/shop/unused?tab=readers')
+  await override(endless, /audit\/search/, { next: 'more' })
+  const searches = await reloadAndRecord(endless)
+  await endless.getByText('no reads in the part of').waitFor()
+  await endless.getByText('No operator reports a use of this secret').waitFor()
+  equal(searches.filter((path) => path === searchPath).length, 12, 'requests of a bounded search')
+  await both(endless, 'used-by-nobody')
+  await endless.getByRole('link', { name: 'All readers' }).click()
+  await endless.getByRole('heading', { name: 'Who read this?' }).waitFor()
+
+  const keeper = await enter(await tokenWith({ 'uses/metadata/*': ['read'] }, 'uses-keeper'), '/secrets/uses%2F/show/shop/db?tab=readers')
+  const keeperRequests = await reloadAndRecord(keeper)
+  await expect(rowsOf(keeper, 'Workloads'), 'workloads').toHaveCount(6)
+  await expect(keeper.getByText('Last read:'), 'the day of the last read').toContainText('(UTC)')
+  check(!keeperRequests.includes(searchPath), 'it searched without permission')
+
+  const all = await enter(keys.root, '/kubernetes')
+  await setComplete(all, true)
+  await all.getByRole('searchbox').fill('StatefulSet/uses-queue')
+  await expect(rowsOf(all, 'Resources'), 'the resource of a workload').toHaveCount(1)
+  await all.getByText('3 more').press('Enter')
+  await all.getByText('StatefulSet/uses-queue').waitFor()
+  await absent(all.getByText(warning), 'a warning about complete reports')
+  await both(all, 'kubernetes-workloads', { rules: true })
+  await setComplete(all, false)
+  await all.getByRole('searchbox').fill('uses-queue')
+  await all.getByText(warning).waitFor()
+  await all.setViewportSize({ width: 360, height: 720 })
+  await both(all, 'kubernetes-workloads-phone', { fullPage: true })
 }

@@ -162,6 +162,7 @@ const parts = {
     ['recover: an interrupted folder', snapshotSchedules.interruptedFolder],
     ['backup: badges and field errors', snapshotSchedules.badges],
     ['Kubernetes', kubernetes.consumers],
+    ['Kubernetes: workloads and last readers', kubernetes.workloads],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', smallScreen.operatorPages],
     ['reports: who has access', reports.who],

@@ -1,14 +1,13 @@
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { now } from '../../api/clock'
 import { isForbidden } from '../../api/errors'
 import { mounts } from '../../api/queries'
-import { Empty, Loading, Note, PageHead, Problem, SearchField, Select } from '../../kit'
+import { Empty, Loading, PageHead, Problem, SearchField, Select } from '../../kit'
 import { Snippet } from '../../kit/parts'
-import { When } from '../../kit/When'
 import { WhyDenied } from '../../kit/WhyDenied'
 import { type Consumers, consumers } from './consumers'
 import { List } from './List'
+import { MissingReports } from './MissingReports'
 
 /** Which resources in Kubernetes use which secrets, and how they are, as far as their operators report it. */
 export default function Kubernetes() {
@@ -35,14 +34,14 @@ export default function Kubernetes() {
       ) : !data ? (
         <Loading />
       ) : !filtered && data.total === 0 ? (
-        <TurnOn since={data.since} />
+        <TurnOn report={data} />
       ) : (
         <div className="stack">
           <div className="columns end">
-            <SearchField label="Search clusters, names, kinds and paths" value={typed} onChange={search} />
+            <SearchField label="Search clusters, names, kinds, paths and workloads" value={typed} onChange={search} />
             <Select label="State" value={state} onChange={setState} options={states(data, state)} />
           </div>
-          <Recent since={data.since} />
+          <MissingReports of={data} />
           <div className="card">
             <List
               label="Resources"
@@ -84,19 +83,6 @@ function states(data: Consumers, chosen: string) {
   return [{ value: '', label: 'All' }, ...all.map((s) => ({ value: s, label: `${s} (${(data.states[s] ?? 0).toLocaleString('en')})` }))]
 }
 
-const settles = 6 * 60_000 // by then every operator has reported again
-
-/** A new leader knows nothing yet. */
-function Recent({ since }: { since: string }) {
-  if (now() - Date.parse(since) > settles) return null
-  return (
-    <Note>
-      The active node took over on <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes
-      operator sends a new report within five minutes.
-    </Note>
-  )
-}
-
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
@@ -105,20 +91,20 @@ const Absent = () => (
   </p>
 )
 
-function TurnOn({ since }: { since: string }) {
+function TurnOn({ report }: { report: Consumers }) {
   return (
     <div className="stack">
-      <Recent since={since} />
+      <MissingReports of={report} />
       <div className="card">
         <Empty icon="wheel" title="No operator is reporting to this server">
           <p>
-            If you give the operator a cluster name, it reports which resources use secrets. A report contains kinds, names, paths, versions and states, but
-            never secret values.
+            An operator that was installed with <code>recommended=true</code> reports to its own cluster’s server. Any other operator needs a cluster name. A
+            report contains kinds, names, paths, versions and states, but never secret values.
           </p>
         </Empty>
         <div className="card-body">
           <Snippet
-            title="Turn it on"
+            title="Give the operator a cluster name"
             text={
               'helm upgrade vault-secrets-operator ./charts/vault-secrets-operator \\\n  --namespace vault-secrets-operator --reuse-values \\\n  --set controller.manager.reportAs=prod'
             }

@@ -5,13 +5,36 @@ import { Badge, Name, Table } from '../../kit'
 import { When } from '../../kit/When'
 import type { Consumer } from './consumers'
 import { linkOf } from './link'
+import { mayOmitWorkloads } from './uses'
 
 const out = new Set(['ServerSealed', 'ServerUnreachable', 'DryRun'])
 
 /** How a resource is, by the operator's word for it. */
 const State = ({ of }: { of: string }) => <Badge kind={of === 'Valid' ? 'good' : out.has(of) ? 'warn' : 'bad'}>{of}</Badge>
 
-/** Resources of Kubernetes; `mounts` are the secrets engines here. Without, their paths are left out: all use the same. */
+const unfolded = 3
+
+function Workloads({ of: resource }: { of: Consumer }) {
+  const items = (resource.workloads ?? []).map(({ kind, name }) => <li key={`${kind}/${name}`}>{`${kind}/${name}`}</li>)
+  const isPartial = mayOmitWorkloads(resource)
+  if (items.length === 0) return <p className="muted small">{isPartial ? 'Workloads unknown' : 'No workloads'}</p>
+
+  return (
+    <div className="break small">
+      <p className="muted">Used by:</p>
+      <ul>{items.slice(0, unfolded)}</ul>
+      {items.length > unfolded && (
+        <details className="fold">
+          <summary>{items.length - unfolded} more</summary>
+          <ul>{items.slice(unfolded)}</ul>
+        </details>
+      )}
+      {isPartial && <p className="muted">There may be others.</p>}
+    </div>
+  )
+}
+
+/** Resources of Kubernetes; `mounts` are the secrets engines here. Without, paths and workloads are left out: a secret's page already shows them. */
 export function List({ label, rows, mounts, empty }: { label: string; rows: Consumer[]; mounts?: Record<string, Mount>; empty?: ReactNode }) {
   const paths = (c: Consumer) => (
     <ul className="stack-s">
@@ -53,6 +76,7 @@ export function List({ label, rows, mounts, empty }: { label: string; rows: Cons
                 {c.kind}
                 {c.kind === 'VaultPushSecret' && ', writes it'}
               </span>
+              {mounts && <Workloads of={c} />}
             </>
           ),
         },

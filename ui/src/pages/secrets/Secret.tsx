@@ -8,8 +8,9 @@ import { mayLeave } from '../../kit/leaving'
 import { Tabs } from '../../kit/parts'
 import { When } from '../../kit/When'
 import { WhyDenied } from '../../kit/WhyDenied'
+import { LastReaders } from '../audit/LastReaders'
 import { GiveAccess } from '../grant/GiveAccess'
-import { consumersOf } from '../kubernetes/consumers'
+import { maySeeConsumers, permissionPaths } from '../kubernetes/consumers'
 import { ReadBy } from '../kubernetes/ReadBy'
 import { RecoverLink, useMayRecover } from '../recover/RecoverLink'
 import { AccessTab } from './AccessTab'
@@ -47,9 +48,8 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   const { data: last, error, refetch } = value
   const data = isForbidden(error) ? undefined : last // read by someone else, who was signed in before
   const paths = { data: at.data(kv, path), meta: at.metadata(kv, path), undelete: at.action(kv, 'undelete', path), destroy: at.action(kv, 'destroy', path) }
-  const { data: caps } = useQuery(capabilities(Object.values(paths)))
+  const { data: caps } = useQuery(capabilities([...Object.values(paths), ...permissionPaths(kv, path)]))
   const writes = allows(caps?.[paths.data], 'update') || allows(caps?.[paths.data], 'create')
-  const { data: readers } = useQuery({ ...consumersOf(paths.data), enabled: kv.v2 ? allows(caps?.[paths.meta], 'read') : writes })
   const may = (p: string, what: 'create' | 'update' | 'delete' | 'read') => allows(caps?.[p], what)
   const changed = () => client.invalidateQueries({ queryKey: ['kv', kv.mount] })
   const name = path.split('/').at(-1) ?? path
@@ -59,6 +59,8 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
 
   const mayRecover = useMayRecover(kv, path)
   const mayAudit = useMay('sys/internal/audit/search', 'read', 'sudo')
+  const maySeeWorkloads = maySeeConsumers(caps, kv, path)
+  const hasReadersTab = !kv.own && (maySeeWorkloads || mayAudit || tab === 'readers')
   useEffect(() => {
     if (data?.data) seen(kv, path)
   }, [data?.data, kv, path])
@@ -247,7 +249,16 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
             },
             meta && { id: 'metadata', label: 'Metadata', show: () => <MetadataTab kv={kv} path={path} meta={meta} /> },
             !kv.own && { id: 'access', label: 'Access', show: () => <AccessTab kv={kv} path={path} /> },
-            readers && readers.total > 0 && { id: 'readers', label: 'Kubernetes', show: () => <ReadBy of={readers} version={meta?.current_version} /> },
+            hasReadersTab && {
+              id: 'readers',
+              label: 'Used by',
+              show: () => (
+                <div className="stack">
+                  {caps ? <ReadBy kv={kv} path={path} isAllowed={maySeeWorkloads} /> : <Loading />}
+                  <LastReaders kv={kv} path={path} meta={meta} mayAudit={mayAudit} />
+                </div>
+              ),
+            },
             !kv.own && {
               id: 'use',
               label: 'Use it',
