@@ -1,5 +1,5 @@
 // What the operator reports, by its own client: which resources in Kubernetes use which secrets.
-import { absent, api, both, check, enter, equal, eventually, expect, keys, nodes, setting, settled, tokenWith, until } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, eventually, expect, keys, nodes, setting, settled, tokenWith, until } from './lib.mjs'
 
 const html = '<img src=x onerror=alert(1)>'
 const rowsOf = (page, name) => page.getByRole('region', { name, exact: true }).locator('tbody tr')
@@ -210,4 +210,90 @@ export async function workloads() {
   await all.getByText(warning).waitFor()
   await all.setViewportSize({ width: 360, height: 720 })
   await both(all, 'kubernetes-workloads-phone', { fullPage: true })
+}
+
+const impactIn = (page) => page.getByRole('alertdialog').getByRole('group', { name: 'Use in Kubernetes' })
+const cancel = (page) => button(page.getByRole('alertdialog'), 'Cancel').click()
+
+async function choose(page, entry, menu = 'More about this secret') {
+  await button(page, menu).click()
+  await page.getByRole('menuitem', { name: entry }).click()
+}
+
+async function expectWorkloads(page, dialog) {
+  const want = ['app/Deployment/web', 'app/Deployment/worker', 'app/CronJob/report', `app/Deployment/${markup}`, 'app/DaemonSet/proxy', 'and 1 more']
+  await expect(impactIn(page).getByRole('listitem'), dialog).toHaveText(want)
+}
+
+async function expectWorkloadsBeforeMove(page, dialog) {
+  const form = page.getByRole('form', { name: 'copy or move' })
+  await form.getByText('Move or rename').click()
+  await form.getByRole('textbox').fill('elsewhere')
+  await button(form, 'Move').click()
+  await expectWorkloads(page, dialog)
+  await both(page, `impact-${dialog}`)
+  await cancel(page)
+  await button(form, 'Cancel').click()
+}
+
+export async function beforeDeletion() {
+  await reportWorkloads('doomed')
+
+  const page = await enter(keys.root, '/secrets/doomed%2F/show/shop/db')
+  for (const entry of ['Delete this version…', 'Destroy this version…', 'Delete all versions…']) {
+    await choose(page, entry)
+    await expectWorkloads(page, entry)
+    await cancel(page)
+  }
+  await choose(page, 'Copy or move…')
+  await expectWorkloadsBeforeMove(page, 'move')
+
+  await page.getByRole('tab', { name: 'Versions' }).click()
+  for (const entry of ['Delete', 'Destroy']) {
+    await choose(page, entry, 'Version 2')
+    await expectWorkloads(page, `${entry} the current version`)
+    await cancel(page)
+  }
+  await choose(page, 'Delete', 'Version 1')
+  await page.getByRole('alertdialog').waitFor()
+  await absent(impactIn(page), 'workloads for an older version')
+  await cancel(page)
+
+  const folder = await enter(keys.root, '/secrets/doomed%2F/list/shop/')
+  await choose(folder, 'Copy or move', 'More about this folder')
+  await expectWorkloadsBeforeMove(folder, 'move-folder')
+  await folder.getByRole('checkbox', { name: 'Select all' }).press('Space')
+  await button(folder, 'Copy or move…').click()
+  await expectWorkloadsBeforeMove(folder, 'move-selection')
+  await button(folder, 'Delete all versions…').click()
+  await expectWorkloads(folder, 'a selection')
+  await folder.setViewportSize({ width: 360, height: 720 })
+  await both(folder, 'impact-selection-phone', { colours: true })
+
+  await withoutReports()
+}
+
+/** Only complete reports say that nothing uses a secret, and the deletion works without them. */
+async function withoutReports() {
+  const noUse = 'No Kubernetes operator reports a use'
+  const cases = [
+    ['complete', noUse, (page) => setComplete(page, true)],
+    ['incomplete', /unknown.*took over/, (page) => setComplete(page, false)],
+    ['failed', /unknown.*could not be loaded/, (page) => page.route(reportsUrl, (route) => route.fulfill({ status: 400, json: { errors: ['broken'] } }))],
+    ['pending', 'Checking', (page) => page.route(reportsUrl, () => {})],
+    ['denied', /unknown.*not allowed to see/, () => {}, await tokenWith({ 'doomed/data/*': ['read', 'delete'] }, 'doomed-deleter')],
+  ]
+  for (const [name, want, prepare, token = keys.root] of cases) {
+    await api('POST', `doomed/data/${name}`, { data: { password: 'secret' } })
+    const page = await enter(token, `/secrets/doomed%2F/show/${name}`)
+    await prepare(page)
+    await choose(page, 'Delete this version…')
+    await expect(impactIn(page), name).toContainText(want)
+    await both(page, `impact-${name}`)
+
+    await button(page.getByRole('alertdialog'), 'Delete').click()
+    await expect(page.getByRole('alertdialog'), `${name}: the dialog closes`).toHaveCount(0)
+    await page.getByText('This version was deleted').waitFor()
+    await page.close()
+  }
 }

@@ -163,6 +163,7 @@ const parts = {
     ['backup: badges and field errors', snapshotSchedules.badges],
     ['Kubernetes', kubernetes.consumers],
     ['Kubernetes: workloads and last readers', kubernetes.workloads],
+    ['Kubernetes: before a deletion', kubernetes.beforeDeletion],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', smallScreen.operatorPages],
     ['reports: who has access', reports.who],

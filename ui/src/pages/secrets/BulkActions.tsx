@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'react'
 import type { Confirmed } from '../../api/permits'
 import { allows, type Capability, capabilities } from '../../api/queries'
 import { Button, Confirm, CopyButton, counted, Name, toast } from '../../kit'
+import { DeletionImpact } from '../kubernetes/DeletionImpact'
 import { at, type Kv, removeAll, removeLatest } from './kv'
 import type { Selection } from './selection'
 import { TransferFolder } from './TransferFolder'
@@ -100,6 +101,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
           </p>
         )}
       </div>
+      <DeletionImpact kv={kv} secrets={names.map((name) => folder + name)} />
     </Confirm>
   )
 }

@@ -11,6 +11,7 @@ import { WhyDenied } from '../../kit/WhyDenied'
 import { LastReaders } from '../audit/LastReaders'
 import { GiveAccess } from '../grant/GiveAccess'
 import { maySeeConsumers, permissionPaths } from '../kubernetes/consumers'
+import { DeletionImpact } from '../kubernetes/DeletionImpact'
 import { ReadBy } from '../kubernetes/ReadBy'
 import { RecoverLink, useMayRecover } from '../recover/RecoverLink'
 import { AccessTab } from './AccessTab'
@@ -286,6 +287,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           onClose={() => setDeleting(undefined)}
         >
           Applications that read this secret will fail. You can undelete the version in the Versions tab.
+          <DeletionImpact kv={kv} secrets={[path]} />
         </Confirm>
       )}
       {destroying && (
@@ -300,6 +302,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           onClose={() => setDestroying(undefined)}
         >
           Its data is lost, and you cannot undelete it. Only an earlier snapshot or export can bring it back.
+          {version === undefined && <DeletionImpact kv={kv} secrets={[path]} />}
         </Confirm>
       )}
       {ask === 'all' && (
@@ -311,6 +314,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           onClose={() => setAsk(undefined)}
         >
           This cannot be undone. Applications that read this secret will fail.
+          <DeletionImpact kv={kv} secrets={[path]} />
         </Confirm>
       )}
     </div>

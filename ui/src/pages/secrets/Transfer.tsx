@@ -8,7 +8,8 @@ import type { Guard } from '../../kit/guard'
 import { ActForm } from '../../kit/parts'
 import { visible } from '../../kit/visible'
 import { at, isBadPath, type Kv } from './kv'
-import { copySecret, moveQuestion, moveSecret } from './transfer'
+import { moveQuestion } from './moveQuestion'
+import { copySecret, moveSecret } from './transfer'
 
 /** Copies a secret to another path of its engine, or moves it there. */
 export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose: () => void }) {
@@ -20,7 +21,7 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
   const target = trimTyped(to, path)
   const run = async (guard: Guard) => {
     if (what === 'copy') await copySecret(kv, path, target)
-    else await moveSecret(kv, path, target, await guard.confirm(moveQuestion(path, target)))
+    else await moveSecret(kv, path, target, await guard.confirm(moveQuestion(path, target, { kv, secrets: [path] })))
     await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
     toast(`${visible(path)} ${what === 'copy' ? 'copied' : 'moved'} to ${target}.`)
     onClose()

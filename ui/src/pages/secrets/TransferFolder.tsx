@@ -8,7 +8,7 @@ import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
 import { transferFolder } from './folder'
 import { asFolder, at, badPathHint, isBadPath, type Kv } from './kv'
-import { moveQuestion } from './transfer'
+import { moveQuestion } from './moveQuestion'
 
 /** Copies or moves a folder, or `only` some of its secrets. It shows its progress, and can be stopped. */
 export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: string; only?: string[]; onClose: () => void }) {
@@ -25,7 +25,8 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
   const bad = to !== '' && isBadPath(to.slice(0, -1))
   const subject = only ? counted(only.length, 'secret') : 'this folder'
   const run = async () => {
-    const move = what === 'move' ? await guard.confirm(moveQuestion(only ? subject : folder, to || kv.mount)) : undefined
+    const secrets = only ? only.map((name) => folder + name) : { folder }
+    const move = what === 'move' ? await guard.confirm(moveQuestion(only ? subject : folder, to || kv.mount, { kv, secrets })) : undefined
     const control = new AbortController()
     stop.current = control
     try {

@@ -6,6 +6,7 @@ import { allows, capabilities } from '../../api/queries'
 import { Badge, Button, Check, type Column, Confirm, Loading, Menu, type MenuEntry, Note, Problem, Select, Table, toast } from '../../kit'
 import { When } from '../../kit/When'
 import { Actor } from '../identity/Actor'
+import { DeletionImpact } from '../kubernetes/DeletionImpact'
 import { ChangedKeys } from './ChangedKeys'
 import { Diff } from './Diff'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeVersion, secret as secretOf, undelete, type VersionInfo, writeSecret } from './kv'
@@ -96,6 +97,8 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
     cell: ({ version }) => <ChangedKeys version={version} state={keyChanges.stateOf(version)} onLoad={() => void keyChanges.load(version)} />,
   }
 
+  const impact = ask?.version === meta.current_version && <DeletionImpact kv={kv} secrets={[path]} />
+
   return (
     <div className="stack">
       {mayRead && readable.length > 0 && (
@@ -158,6 +161,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
           onClose={() => setAsk(undefined)}
         >
           Applications that read this version will fail. You can undelete the version on this tab.
+          {impact}
         </Confirm>
       )}
       {ask?.kind === 'destroy' && (
@@ -168,6 +172,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
           onClose={() => setAsk(undefined)}
         >
           Its data is lost, and you cannot undelete it. Only an earlier snapshot or export can bring it back.
+          {impact}
         </Confirm>
       )}
       {ask?.kind === 'rollback' && (

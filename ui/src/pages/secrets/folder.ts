@@ -53,7 +53,7 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
 }
 
 /** The paths of all secrets below a folder, relative to it. */
-async function below(kv: Kv, folder: string, path: string, signal: AbortSignal): Promise<string[]> {
+export async function below(kv: Kv, folder: string, path: string, signal: AbortSignal): Promise<string[]> {
   const names = await list(at.metadata(kv, folder + path), { signal })
   const found: string[] = []
   for (const name of names) found.push(...(name.endsWith('/') ? await below(kv, folder, path + name, signal) : [path + name]))

@@ -1,7 +1,6 @@
 import { request, writeIn } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
 import { ifFree, unlessForbidden } from '../../api/records'
-import { visible } from '../../kit/visible'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeAll, same, writeSecret } from './kv'
 
 /** Copies a secret to a path where there is none, with its settings and all versions that can be read. */
@@ -49,12 +48,6 @@ export async function checkSameExpiry(kv: Kv, from: string, to: string) {
     throw new Error(`Version ${version} of ${from} ${difference}. Both secrets were kept. Check ${to}, and delete one of them.`)
   }
 }
-
-export const moveQuestion = (from: string, to: string) => ({
-  title: `Move ${visible(from)} to ${visible(to)}?`,
-  text: 'The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path. Versions that expire start their period again.',
-  action: 'Move',
-})
 
 /** Refuses a move that would lose a deleted version or, as far as the token can tell, change which versions expire. */
 export async function checkMovable(kv: Kv, path: string) {

@@ -1,0 +1,16 @@
+import type { Question } from '../../kit/guard'
+import { visible } from '../../kit/visible'
+import { DeletionImpact } from '../kubernetes/DeletionImpact'
+import type { Deletion } from '../kubernetes/impact'
+
+export const moveQuestion = (from: string, to: string, deletion: Deletion): Question => ({
+  title: `Move ${visible(from)} to ${visible(to)}?`,
+  text: (
+    <>
+      The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path.
+      Versions that expire start their period again.
+      <DeletionImpact {...deletion} />
+    </>
+  ),
+  action: 'Move',
+})
