@@ -64,10 +64,14 @@ func splitText(key, text string) []Part {
 
 // withContainer adds the text that parts were decoded from, if any is secret. Each of them may be too short to search for.
 func withContainer(text string, parts []Part) []Part {
-	if slices.ContainsFunc(parts, func(p Part) bool { return !p.IsPublic }) {
+	if len(secretParts(parts)) > 0 {
 		return append(parts, Part{Text: text})
 	}
 	return parts
+}
+
+func secretParts(parts []Part) []Part {
+	return slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return p.IsPublic })
 }
 
 func decodeJSON(text string) (document any, ok bool) {
@@ -83,7 +87,7 @@ func decodeJSON(text string) (document any, ok bool) {
 // decodeBase64 returns the text that encoded stands for. A short password could decode to text by chance.
 func decodeBase64(encoded string) (text string, ok bool) {
 	const shortest = 16
-	decoded, err := base64.StdEncoding.DecodeString(encoded)
+	decoded, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil || len(encoded) < shortest {
 		return "", false
 	}

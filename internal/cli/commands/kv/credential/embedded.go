@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"html"
 	"net/url"
 	"strings"
 
@@ -9,21 +10,20 @@ import (
 
 var (
 	// Drivers accept an unescaped "@" in a password, so the last one ends it.
-	urlUserinfo = lazyregexp.New(`://([^\s:/@]*)(?::(\S+))?@`)
+	urlUserinfo = lazyregexp.New(`://[^\s:/@]*:(\S+)@`)
 	// A MySQL DSN, or what HTTP's basic authentication encodes.
 	userAndPassword = lazyregexp.New(`^[\w.@-]+:(?:(\S+)@(?:tcp|unix)?[(/]\S*|([^\s/]\S*))$`)
-	assignment      = lazyregexp.New(`([A-Za-z_][\w.-]*)["']?[ \t]*[=:][ \t]*`)
+	// An XML element, a flag, or the last setting in a line, as in .netrc and redis.conf.
+	labelledPassword = lazyregexp.New(`(?i)<\w*password>([^<]+)<|--password (\S+)|^[^#]*pass(?:word)?[ \t]+(\S+)$`)
+	assignment       = lazyregexp.New(`([A-Za-z_][\w.-]*)["']?[ \t]*[=:][ \t]*`)
 )
 
 // embeddedSecrets returns the credentials inside a connection string, a configuration file or a list.
+// The syntax matters only for passwords that do not look random.
 func embeddedSecrets(key, text string) []Part {
 	var secrets []string
 	for _, match := range urlUserinfo().FindAllStringSubmatch(text, -1) {
-		user, password := match[1], match[2]
-		if looksRandom(user) {
-			secrets = append(secrets, user)
-		}
-
+		password := match[1]
 		first, _, _ := strings.Cut(password, "@") // a later "@" may belong to the path, or to another URL
 		secrets = append(secrets, password, unescapeURL(password), unescapeURL(first))
 	}
@@ -39,6 +39,9 @@ func embeddedSecrets(key, text string) []Part {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		secrets = append(secrets, assignedSecrets(line, isDocument)...)
+		if match := labelledPassword().FindStringSubmatch(line); match != nil {
+			secrets = append(secrets, html.UnescapeString(match[1]), strings.Trim(match[2]+match[3], `"'`))
+		}
 
 		isListItem := isDocument && !strings.ContainsAny(line, " \t=:") && strings.ContainsAny(line, "0123456789")
 		if isListItem && isSecretName(key) {
@@ -46,7 +49,7 @@ func embeddedSecrets(key, text string) []Part {
 		}
 	}
 
-	var parts []Part
+	parts, _ := randomWords(sshKey().ReplaceAllString(text, ""), 0)
 	for _, secret := range secrets {
 		isPlaceholder := strings.HasPrefix(secret, "${") || strings.HasPrefix(secret, "{{")
 		if secret != "" && !isPlaceholder {
@@ -64,13 +67,8 @@ func assignedSecrets(line string, isDocument bool) []string {
 
 	var secrets []string
 	for _, match := range assignment().FindAllStringSubmatchIndex(line, -1) {
-		name := line[match[2]:match[3]]
-		value := assignedValue(strings.TrimSpace(line[:match[0]]), line[match[1]:], isDocument)
-
-		isURL := strings.HasPrefix(value, "//") // the name is its scheme
-		isToken := looksRandom(value) && !isPublic(name, value) && !isURL
-		if isSecretName(name) || isToken {
-			secrets = append(secrets, value)
+		if name := line[match[2]:match[3]]; isSecretName(name) {
+			secrets = append(secrets, assignedValue(strings.TrimSpace(line[:match[0]]), line[match[1]:], isDocument))
 		}
 	}
 	return secrets
@@ -86,6 +84,8 @@ func assignedValue(before, rest string, isDocument bool) string {
 	switch {
 	case strings.HasPrefix(rest, `"`), strings.HasPrefix(rest, "'"):
 		return upTo(rest[1:], rest[:1])
+	case strings.HasPrefix(rest, "["): // a list, such as secretKeys: [name]; its random words are still parts
+		return ""
 	case strings.HasSuffix(before, "?"), strings.HasSuffix(before, "&"):
 		return unescapeURL(upTo(strings.TrimRight(upTo(rest, " "), `"'`), "&"))
 	case strings.HasSuffix(before, ","):

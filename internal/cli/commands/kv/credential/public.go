@@ -2,44 +2,51 @@ package credential
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
-// These match a key after snakeCase.
+// These match a key after snakeCase. They match the end of its last word, because PGUSER and dbname are one word.
 var (
-	secretName = lazyregexp.New(`(pass|password|passwd|passphrase|pwd|secret|token|key|credential)s?(_|$)|` +
-		`(^|_)(auth|pw|pin|sig|signature|salt|code)s?(_|$)`)
-	// token_url and secret_name only refer to a secret.
-	referenceName = lazyregexp.New(`_(url|uri|endpoint|file|path|name|type|method|host|user|username)$|(public|pub)_?key`)
-	publicName    = lazyregexp.New(`(^|_)(host|hostname|server|address|addr|endpoint|domain|port|url|uri|user|username|login|email|` +
-		`name|database|db|dbname|schema|bucket|region|zone|namespace|cluster|project|env|environment|driver|engine|provider|protocol|` +
-		`scheme|type|method|mode|sslmode|level|version|file|path|dir|(client|project|tenant|account|subscription)_?id)s?$`)
+	secretName = lazyregexp.New(`((pass|passwd|password|passphrase|pwd|secret|token|credential)|` +
+		`(api|app|access|secret|private|master|encryption|signing|license|account)_?key|(^|_)(auth|pw|pin|sig|signature|salt|code))s?$|` +
+		`^password_(db|database)$|webhook(_url)?$`) // a webhook's URL is the credential
+	settingName = lazyregexp.New(`(host|server|address|addr|endpoint|domain|port|url|uri|issuer|audience|realm|user|login|email|name|` +
+		`database|db|schema|connection|bucket|region|zone|namespace|cluster|project|env|environment|stage|profile|driver|engine|` +
+		`provider|backend|protocol|scheme|type|method|mode|policy|level|format|version|enabled|disabled|file|path|dir|` +
+		`(client|project|tenant|account|subscription)_?id)s?$|^existing_`) // Helm's existingSecret names a Secret
+)
+
+// A dotted name is a host only if it has a port or a common top-level domain. Otherwise it could be a passphrase.
+const (
+	domain = `([a-z0-9-]+\.)+([a-z]{2}|com|net|org|edu|gov|info|biz|dev|app|cloud|tech|xyz|arpa|` +
+		`svc|local|localdomain|internal|lan|home|corp|consul|example|test)\.?`
+	host = `(([a-z0-9_.+-]+@)?` + domain + `|localhost|(\d+\.){3}\d+)(:\d+)?|[a-z0-9.-]+:\d{2,5}`
 )
 
 var (
 	word        = lazyregexp.New(`[A-Z]*[a-z]+|[A-Z]+`)
 	publicLabel = lazyregexp.New(`CERTIFICATE|PUBLIC KEY|PARAMETERS|CRL|PKCS7`)
 	plainName   = lazyregexp.New(`^[\pL\pN_.@/\\, -]+(:\d+)?$`)
-	// A list of host names or mail addresses, with optional ports.
-	hostNames = lazyregexp.New(`^((([\w.+-]+@)?([a-z0-9-]+\.)+[a-z]{2,12}\.?(:\d+)?|localhost(:\d+)?|[a-z0-9.-]+:\d{2,5})(, ?|$))+$`)
-	plainURL  = lazyregexp.New(`^[a-z][a-z0-9+.:-]*://[^\s/?#]*(\S*)$`)
-	sshKey    = lazyregexp.New(`^(ssh|ecdsa|sk)-\S+ AAAA\S+( [^\n]*)?$`)
-	longWord  = lazyregexp.New(`[A-Za-z0-9]{16,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	hostList    = lazyregexp.New(`^((` + host + `)(, ?|$))+$`)
+	plainURL    = lazyregexp.New(`^([a-z][a-z0-9+.:-]*://|` + domain + `/)\S*$`)
+	sshKey      = lazyregexp.New(`\b(ssh|ecdsa|sk)-\S+ AAAA\S+`)
 )
 
 func snakeCase(key string) string {
 	return strings.ToLower(strings.Join(word().FindAllString(key, -1), "_"))
 }
 
+// isSecretName reports whether even a plain word under key is a credential.
 func isSecretName(key string) bool {
 	key = snakeCase(key)
-	if strings.Contains(key, "webhook") { // its URL is the credential
-		return true
+	if strings.HasPrefix(key, "existing_") {
+		return false
 	}
-	return secretName().MatchString(key) && !referenceName().MatchString(key)
+
+	namesPassword := strings.Contains(key, "password_") && !strings.HasSuffix(key, "_key") // DB_PASSWORD_OLD, but not passwordKey
+	return secretName().MatchString(key) || (namesPassword && !settingName().MatchString(key))
 }
 
 // namesPasswordsByUser reports whether the keys of an object stored under key say nothing about their values.
@@ -48,31 +55,26 @@ func namesPasswordsByUser(key string) bool {
 	return strings.HasSuffix(key, "passwords") || strings.HasSuffix(key, "tokens")
 }
 
-// isPublic reports whether text, which has no embedded secret, is a setting rather than a credential.
+// isPublic reports whether text is a setting. It has no random word and no embedded secret, so only here does the key decide.
 func isPublic(key, text string) bool {
-	if sshKey().MatchString(text) {
+	if at := sshKey().FindStringIndex(text); at != nil && at[0] == 0 {
 		return true
 	}
 	if isSecretName(key) {
 		return false
 	}
-
-	if match := plainURL().FindStringSubmatch(text); match != nil {
-		return !looksRandom(match[1]) // a token may be in the path
-	}
-	if _, err := netip.ParseAddr(text); err == nil || hostNames().MatchString(text) {
+	if isHost(text) || plainURL().MatchString(text) {
 		return true
 	}
-
-	key = snakeCase(key)
-	isID := strings.HasSuffix(key, "id") // random, but not secret
-	return publicName().MatchString(key) && plainName().MatchString(text) && (isID || !looksRandom(text))
+	return settingName().MatchString(snakeCase(key)) && plainName().MatchString(text)
 }
 
-// looksRandom reports whether text has a UUID, or a long word with both letters and digits.
-func looksRandom(text string) bool {
-	return slices.ContainsFunc(longWord().FindAllString(text, -1), func(candidate string) bool {
-		hasLetter := strings.Trim(candidate, "0123456789") != ""
-		return hasLetter && strings.ContainsAny(candidate, "0123456789")
-	})
+// isHost reports whether text is an IP address, or a list of hosts or mail addresses.
+func isHost(text string) bool {
+	if !strings.ContainsAny(text, ".:") {
+		return text == "localhost"
+	}
+
+	_, err := netip.ParseAddr(text)
+	return err == nil || hostList().MatchString(text)
 }
