@@ -4,6 +4,8 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 
@@ -43,6 +45,7 @@ The reads are audited, but "{program} kv stale" does not count them as use. Earl
 				"that has the value in that file. Reflogs are not searched.")
 			f.Var(&l.paths, "path", "KV mount, folder or secret whose values to search for. May be given more than once. "+
 				"The default is every `path` that you can read.")
+			f.Var(&l.filter.ignored, "ignore", "Skip the values of this `path#key`, written as in a finding. May be given more than once.")
 			f.IntVar(&l.filter.minLength, "min-length", 8, "Skip values that have fewer bytes, not counting white space. The default is 8, "+
 				"and the minimum is 4.")
 			f.BoolVar(&l.filter.includePublic, "include-public", false,
@@ -92,6 +95,8 @@ func (l *kvLeaks) checkArguments(files []string) error {
 		return cli.Usagef(`Nothing to search: name a file or directory, or pass "-" for stdin, -staged or -history`)
 	case l.filter.minLength < scan.MinLength:
 		return cli.Usagef("-min-length must be at least %d", scan.MinLength)
+	case slices.ContainsFunc(l.filter.ignored, func(name string) bool { return !strings.Contains(name, "#") }):
+		return cli.Usagef("-ignore needs a secret and its key, such as secret/app#STAGE")
 	}
 	return nil
 }

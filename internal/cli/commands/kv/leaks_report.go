@@ -145,6 +145,7 @@ func (n leakCounts) skipped() (phrases []string) {
 
 	add(n.ShortValues, "short value", " (see -min-length)")
 	add(n.PublicValues, "public value", " (see -include-public)")
+	add(n.IgnoredValues, "ignored value", "")
 	add(n.DeletedVersions, "deleted version", "")
 	add(n.DeniedFolders, "folder", " that you may not list")
 	add(n.DeniedSecrets, "secret", " that you may not read")

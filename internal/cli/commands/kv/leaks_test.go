@@ -40,6 +40,7 @@ func TestLeaks(t *testing.T) {
 		"staged":        (*treeTest).searchesTheIndex,
 		"history":       (*treeTest).searchesAllRefs,
 		"clones":        (*treeTest).noticesMissingHistory,
+		"ignore":        (*treeTest).ignoresKeys,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -173,6 +174,7 @@ func (t *treeTest) reportsLeaksAsJSON() {
 		"complete": false,
 		"errors": ["stat missing: no such file or directory"],
 		"counts": {"secrets": 1, "values": 2, "short_values": 0, "public_values": 0, "deleted_versions": 0, "denied_folders": 0,
+			"ignored_values": 0,
 			"denied_secrets": 0, "denied_version_histories": 0, "files": 1, "messages": 0, "skipped_files": {}}}`), &want))
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v\nwant %v", got, want)
@@ -303,4 +305,16 @@ func (t *treeTest) leavesSecretsUnread() {
 	if out := t.kv("metadata get v2/searched", 0); strings.Contains(out, "last_read") {
 		t.Errorf("the search counts as use:\n%s", out)
 	}
+}
+
+func (t *treeTest) ignoresKeys() {
+	t.put(`{"color":"turquoise","shape":"rectangle","k":"`+leakedValue+`"}`, "v2/a")
+	t.put(`{"color":"turquoise"}`, "v2/b")
+	t.writeFile("f", "turquoise", "rectangle", leakedValue)
+
+	out := t.leaks("-ignore=v2/a#color -ignore=v2/a#shape f", "f:1  v2/b#color  current", "f:3  v2/a#k  current")
+	if !strings.Contains(out, "2 ignored values") {
+		t.Error(out)
+	}
+	t.leaksIncomplete("-ignore=v2/a f", "-ignore needs")
 }

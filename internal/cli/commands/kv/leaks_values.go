@@ -19,6 +19,7 @@ import (
 type valueFilter struct {
 	minLength     int
 	includePublic bool
+	ignored       cli.Values // path#key
 }
 
 func (f valueFilter) isShort(text string) bool {
@@ -39,6 +40,7 @@ type valueCounts struct {
 	Values          int `json:"values"`
 	ShortValues     int `json:"short_values"`
 	PublicValues    int `json:"public_values"`
+	IgnoredValues   int `json:"ignored_values"`
 	DeletedVersions int `json:"deleted_versions"`
 	DeniedFolders   int `json:"denied_folders"`
 	DeniedSecrets   int `json:"denied_secrets"`
@@ -204,6 +206,8 @@ func (v *knownValues) add(secret secretVersions) {
 		for _, part := range version.parts {
 			switch {
 			case seen[part]:
+			case slices.Contains(v.filter.ignored, path.Name()+"#"+part.key):
+				v.counts.IgnoredValues++
 			case v.filter.isShort(part.Text):
 				v.counts.ShortValues++
 			case part.IsPublic && !v.filter.includePublic:
