@@ -96,21 +96,3 @@ func decodeBase64(encoded string) (text string, ok bool) {
 	isBinary := strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) })
 	return text, text != "" && utf8.ValidString(text) && !isBinary
 }
-
-// cutPEM returns the bodies of the PEM blocks in text, and what surrounds the blocks.
-// It is more lenient than encoding/pem, because keys are often stored indented, or on one line.
-func cutPEM(text string) (blocks []Part, rest string) {
-	for {
-		before, block, _ := strings.Cut(text, "-----BEGIN ")
-		label, block, _ := strings.Cut(block, "-----")
-		body, after, isComplete := strings.Cut(block, "-----END "+label+"-----")
-		if !isComplete {
-			return blocks, strings.TrimSpace(rest + text)
-		}
-
-		body = strings.NewReplacer(`\n`, "\n", `\r`, "").Replace(body)
-		blocks = append(blocks, Part{Text: strings.TrimSpace(body), IsPublic: publicLabel().MatchString(label)})
-		rest += before + "\n"
-		text = after
-	}
-}
