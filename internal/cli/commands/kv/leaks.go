@@ -30,12 +30,13 @@ versions. It never prints a value, and sends none of the text to the server.
     $ kubectl logs deploy/web | {cmd} -
 
 It also finds values that are base64-encoded, URL-encoded, JSON-escaped, indented or in UTF-16, and the passwords
-inside connection strings and JSON values. It does not unpack compressed files. Inside a directory, it skips
-symbolic links and special files.
+inside connection strings and configuration files. It unpacks gzip and tar. It skips other compressed files, and
+the symbolic links and special files inside a directory.
 
 The exit code is 1 for a finding, 0 for a complete search without one, and 2 for an incomplete search or any error.
 Secrets that you may not read, deleted versions and skipped values are counted, but leave the search complete.
-A folder that you may read but not list makes it incomplete: name its secrets with -path.
+A folder that you may read but not list makes it incomplete: name its secrets with -path. So does empty stdin,
+or a FILE in which nothing was searched.
 
 The reads are audited, but "{program} kv stale" does not count them as use. Earlier server releases do.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
@@ -103,12 +104,15 @@ func (l *kvLeaks) checkArguments(files []string) error {
 
 func (l *kvLeaks) visitSources(ctx context.Context, c *cli.Call, search *leakSearch) {
 	for _, file := range c.Args {
-		if file != "-" {
+		files, gaps := search.files, len(search.gaps)
+		if file == "-" {
+			source.Stdin(ctx, c.Stdin, search)
+		} else {
 			source.Files(ctx, file, search)
-			continue
 		}
-		if err := search.Visit(ctx, source.Location{Kind: source.Content, File: file}, c.Stdin); err != nil {
-			search.Fail(fmt.Errorf("cannot read stdin: %w", err))
+
+		if search.files == files && len(search.gaps) == gaps {
+			search.Fail(fmt.Errorf("nothing was searched in %s: it has no files, or only skipped ones", file))
 		}
 	}
 

@@ -65,9 +65,22 @@ func (s *leakSearch) Skip(kind string) { s.skipped[kind]++ }
 func (s *leakSearch) Fail(err error) { s.gaps = append(s.gaps, err) }
 
 func (s *leakSearch) Visit(ctx context.Context, at source.Location, text io.Reader) error {
-	if at.Kind == source.Message {
+	err := source.Unpack(at, text, func(at source.Location, text io.Reader, isCompressed bool) error {
+		return s.visitUnpacked(ctx, at, text, isCompressed)
+	})
+	if err != nil { // one damaged archive must not stop the search of a history
+		s.Fail(fmt.Errorf("cannot read %s: %w", cmp.Or(at.File, at.Revision), err))
+	}
+	return ctx.Err()
+}
+
+func (s *leakSearch) visitUnpacked(ctx context.Context, at source.Location, text io.Reader, isCompressed bool) error {
+	switch {
+	case isCompressed:
+		s.Skip("compressed file")
+	case at.Kind == source.Message:
 		s.messages++
-	} else {
+	default:
 		s.files++
 	}
 	s.status.Set("Searching: " + cli.CountOf(s.files, "file"))

@@ -1,8 +1,11 @@
 package kv
 
 import (
+	"archive/tar"
+	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -41,6 +44,8 @@ func TestLeaks(t *testing.T) {
 		"history":       (*treeTest).searchesAllRefs,
 		"clones":        (*treeTest).noticesMissingHistory,
 		"ignore":        (*treeTest).ignoresKeys,
+		"archives":      (*treeTest).unpacksArchives,
+		"empty":         (*treeTest).failsWithoutText,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -317,4 +322,49 @@ func (t *treeTest) ignoresKeys() {
 		t.Error(out)
 	}
 	t.leaksIncomplete("-ignore=v2/a f", "-ignore needs")
+}
+
+func (t *treeTest) unpacksArchives() {
+	t.put(treeData, "v1/a")
+	t.writeFile("log.gz", t.gzip("\n"+leakedValue))
+	t.writeFile("chart.tgz", t.gzip(t.tar("charts/db.tgz", t.gzip(t.tar("values.yaml", leakedValue)))))
+	t.leaks("log.gz chart.tgz", "log.gz:2  v1/a#k  current", "chart.tgz!charts/db.tgz!values.yaml:1  v1/a#k  current")
+
+	t.writeFile("cut.gz", t.gzip("nothing here")[:15])
+	t.leaksIncomplete("cut.gz", "cannot read cut.gz")
+
+	t.writeFile("dir/a.zip", "PK\x03\x04")
+	t.writeFile("dir/a.bz2", "BZh91AY&SY")
+	t.leaksIncomplete("dir/a.zip", "nothing was searched in dir/a.zip")
+	t.writeFile("dir/clean")
+	t.kv("leaks dir", 0, "Searched 1 file", "Skipped: 2 compressed files")
+}
+
+func (t *treeTest) gzip(text string) string {
+	var packed strings.Builder
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write([]byte(text))
+	t.must(errors.Join(err, w.Close()))
+	return packed.String()
+}
+
+func (t *treeTest) tar(name, text string) string {
+	var packed strings.Builder
+	w := tar.NewWriter(&packed)
+	t.must(w.WriteHeader(&tar.Header{Name: name, Size: int64(len(text))}))
+	_, err := w.Write([]byte(text))
+	t.must(errors.Join(err, w.Close()))
+	return packed.String()
+}
+
+func (t *treeTest) failsWithoutText() {
+	t.put(treeData, "v1/a")
+	t.must(os.MkdirAll("dir/empty", 0o700))
+	t.writeFile("clean")
+	t.leaksIncomplete("clean dir", "nothing was searched in dir")
+
+	terminal := clitest.Terminal{Env: map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}}
+	if got := terminal.Run("kv", "leaks", "-"); got.Code != 2 || !strings.Contains(got.Stderr, "stdin is empty") {
+		t.Errorf("stdin: %+v", got)
+	}
 }

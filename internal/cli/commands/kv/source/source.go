@@ -2,7 +2,9 @@
 package source
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -27,7 +29,7 @@ type Location struct {
 
 // A Visitor receives the texts of a source. Names and errors come from the source, so they may contain secrets.
 type Visitor interface {
-	// Visit reads a text. It returns the reader's error, if any.
+	// Visit reads a text. An error stops the source.
 	Visit(ctx context.Context, at Location, text io.Reader) error
 	// Skip notes something that has no text of its own, such as "submodule".
 	Skip(kind string)
@@ -45,6 +47,19 @@ func Files(ctx context.Context, path string, v Visitor) {
 		visitDirectory(ctx, path, v)
 	default:
 		visitFile(ctx, path, 0, v)
+	}
+}
+
+// Stdin visits the standard input. If that is empty, the command that should have written it has probably failed.
+func Stdin(ctx context.Context, stdin io.Reader, v Visitor) {
+	text := bufio.NewReader(stdin)
+	if _, err := text.Peek(1); err == io.EOF {
+		v.Fail(errors.New("stdin is empty: check the command that writes to it"))
+		return
+	}
+
+	if err := v.Visit(ctx, Location{Kind: Content, File: "-"}, text); err != nil {
+		v.Fail(err)
 	}
 }
 
