@@ -2,6 +2,7 @@ package kv
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"slices"
@@ -56,6 +57,8 @@ The reads are audited, but "{program} kv stale" does not count them as use. Earl
 	}
 }
 
+var errInterrupted = errors.New("interrupted before the search finished")
+
 type kvLeaks struct {
 	staged, history bool
 	paths           cli.Values
@@ -82,7 +85,7 @@ func (l *kvLeaks) run(ctx context.Context, c *cli.Call, client *api.Client) erro
 
 	l.visitSources(ctx, c, search)
 	if ctx.Err() != nil {
-		return explainStop(ctx, ctx.Err())
+		search.gaps = []error{errInterrupted} // the other errors may only be its effects
 	}
 
 	report := search.report()

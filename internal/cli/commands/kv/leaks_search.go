@@ -87,9 +87,7 @@ func (s *leakSearch) visitUnpacked(ctx context.Context, at source.Location, text
 
 	name := at
 	name.Kind = inFileName
-	if err := s.search(ctx, name, strings.NewReader(at.File)); err != nil {
-		return err
-	}
+	_ = s.search(ctx, name, strings.NewReader(at.File)) // only an interrupt can fail it, and the text that was read still counts
 	return s.search(ctx, at, text)
 }
 

@@ -3,10 +3,12 @@ package kv
 import (
 	"archive/tar"
 	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,6 +16,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
@@ -46,6 +49,7 @@ func TestLeaks(t *testing.T) {
 		"ignore":        (*treeTest).ignoresKeys,
 		"archives":      (*treeTest).unpacksArchives,
 		"empty":         (*treeTest).failsWithoutText,
+		"interrupt":     (*treeTest).reportsFindingsAfterAnInterrupt,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -366,5 +370,30 @@ func (t *treeTest) failsWithoutText() {
 	terminal := clitest.Terminal{Env: map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}}
 	if got := terminal.Run("kv", "leaks", "-"); got.Code != 2 || !strings.Contains(got.Stderr, "stdin is empty") {
 		t.Errorf("stdin: %+v", got)
+	}
+}
+
+func (t *treeTest) reportsFindingsAfterAnInterrupt() {
+	t.put(treeData, "v1/a")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+
+	stdin, producer := io.Pipe()
+	defer producer.Close()
+	go func() {
+		_, _ = io.WriteString(producer, leakedValue)
+		_, _ = producer.Write(nil) // returns when the command reads again
+		interrupt()
+	}()
+
+	var out strings.Builder
+	env := map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}
+	sys := cli.IO{Stdin: stdin, Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}
+	code := cli.Run(ctx, strings.Fields("vault kv leaks -"), sys, clitest.NewTable(cli.Build{}), nil)
+	if want := "-:1  v1/a#k  current\nError: interrupted"; code != 1 || !strings.HasPrefix(out.String(), want) {
+		t.Errorf("exit code %d:\n%s", code, &out)
+	}
+	if !strings.Contains(out.String(), incomplete) {
+		t.Error(&out)
 	}
 }

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"sort"
@@ -57,7 +58,7 @@ func (s *Scanner) Scan(ctx context.Context, r io.Reader, report func(line, value
 	s.report = report
 	defer s.pipeline.flush()
 
-	for line := 1; ctx.Err() == nil; {
+	for line := 1; ; {
 		n, err := r.Read(s.chunk)
 		for piece := range bytes.Lines(s.chunk[:n]) {
 			s.pipeline.write(piece, line)
@@ -69,11 +70,10 @@ func (s *Scanner) Scan(ctx context.Context, r io.Reader, report func(line, value
 		if err == io.EOF {
 			return nil
 		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
-	return ctx.Err()
 }
 
 // Contains reports whether text has any of the values.

@@ -46,21 +46,44 @@ func Files(ctx context.Context, path string, v Visitor) {
 	case info.IsDir():
 		visitDirectory(ctx, path, v)
 	default:
-		visitFile(ctx, path, 0, v)
+		text := readInterruptibly(ctx, func() (io.ReadCloser, error) { return os.Open(path) })
+		defer text.Close()
+		visitText(ctx, path, text, v)
 	}
 }
 
 // Stdin visits the standard input. If that is empty, the command that should have written it has probably failed.
 func Stdin(ctx context.Context, stdin io.Reader, v Visitor) {
-	text := bufio.NewReader(stdin)
+	pipe := readInterruptibly(ctx, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil })
+	defer pipe.Close()
+
+	text := bufio.NewReader(pipe)
 	if _, err := text.Peek(1); err == io.EOF {
 		v.Fail(errors.New("stdin is empty: check the command that writes to it"))
 		return
 	}
+	visitText(ctx, "-", text, v)
+}
 
-	if err := v.Visit(ctx, Location{Kind: Content, File: "-"}, text); err != nil {
-		v.Fail(err)
-	}
+// readInterruptibly returns a reader that fails as soon as ctx is done, even if opening or reading blocks, as with an idle pipe.
+// Nothing can cancel those calls, so the goroutine stops when they return, or with the process.
+func readInterruptibly(ctx context.Context, open func() (io.ReadCloser, error)) io.ReadCloser {
+	r, w := io.Pipe()
+	stop := context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })
+
+	go func() {
+		defer stop()
+		text, err := open()
+		if err != nil {
+			w.CloseWithError(err)
+			return
+		}
+		defer text.Close()
+
+		_, err = io.Copy(w, text)
+		w.CloseWithError(err)
+	}()
+	return r
 }
 
 func visitDirectory(ctx context.Context, dir string, v Visitor) {
@@ -86,22 +109,26 @@ func visitDirectory(ctx context.Context, dir string, v Visitor) {
 		case fs.ModeSymlink:
 			v.Skip("symbolic link")
 		case 0:
-			visitFile(ctx, path, syscall.O_NONBLOCK, v) // it may have become a FIFO
+			visitFile(ctx, path, v)
 		default:
 			v.Skip("special file")
 		}
 	}
 }
 
-func visitFile(ctx context.Context, path string, flags int, v Visitor) {
-	file, err := os.OpenFile(path, os.O_RDONLY|flags, 0)
+func visitFile(ctx context.Context, path string, v Visitor) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it may have become a FIFO
 	if err != nil {
 		v.Fail(err)
 		return
 	}
 	defer file.Close()
 
-	if err := v.Visit(ctx, Location{Kind: Content, File: path}, file); err != nil {
+	visitText(ctx, path, file, v)
+}
+
+func visitText(ctx context.Context, name string, text io.Reader, v Visitor) {
+	if err := v.Visit(ctx, Location{Kind: Content, File: name}, text); err != nil {
 		v.Fail(err)
 	}
 }
