@@ -77,6 +77,10 @@ func (l *kvLeaks) run(ctx context.Context, c *cli.Call, client *api.Client) erro
 	}
 
 	values := newKnownValues(kv, l.filter)
+	if onlyStaged := len(c.Args) == 0 && !l.history; onlyStaged && source.IsNothingStaged(ctx) {
+		return newLeakSearch(values, c.StatusLine).report().print(c)
+	}
+
 	loadErr := values.load(ctx, l.paths, client.Namespace())
 	search := newLeakSearch(values, c.StatusLine)
 	if loadErr != nil {

@@ -183,3 +183,16 @@ func (t *treeTest) noticesMissingHistory() {
 	t.Setenv("PATH", outside)
 	t.leaksIncomplete("-history", "cannot run git")
 }
+
+func (t *treeTest) readsNothingForAnEmptyCommit() {
+	t.put(treeData, "v1/a")
+	t.initRepository()
+	t.writeFile("f", leakedValue)
+	t.commit("add")
+	t.git("rm", "f")
+
+	t.kv("leaks -staged", 0, "Searched 0 files")
+	if n := t.requests.Load(); n > 0 {
+		t.Errorf("sent %d requests", n)
+	}
+}

@@ -210,3 +210,21 @@ func (r *repository) visitStaged(ctx context.Context) error {
 	}
 	return r.visitDiff(ctx, "", "diff-index", "--cached", base, "--")
 }
+
+// IsNothingStaged reports whether Staged would have nothing to tell a Visitor, not even an error.
+func IsNothingStaged(ctx context.Context) bool {
+	var d detector
+	Staged(ctx, &d)
+	return !d.wasCalled
+}
+
+type detector struct{ wasCalled bool }
+
+func (d *detector) Skip(string) { d.wasCalled = true }
+
+func (d *detector) Fail(error) { d.wasCalled = true }
+
+func (d *detector) Visit(context.Context, Location, io.Reader) error {
+	d.wasCalled = true
+	return errors.New("one file is enough")
+}
