@@ -6,6 +6,7 @@ package scan
 import (
 	"encoding/binary"
 	"encoding/json"
+	"html"
 	"math/bits"
 	"slices"
 	"sort"
@@ -99,9 +100,12 @@ func patternsOf(value string) []string {
 	forms := [][]byte{
 		[]byte(value),
 		[]byte(strings.ReplaceAll(value, "\n", "\n#")), // commented out
+		[]byte(strings.ReplaceAll(value, "$", "$$")),   // Compose and Make
+		[]byte(strings.ReplaceAll(value, `"`, `""`)),   // CSV
 		escaped, // what remains of JSON inside JSON, or inside a URL
 
-		// These differ if the value has a sequence such as %41, which JSON does not escape.
+		// These differ if the value has a sequence such as %41, which JSON and XML do not escape.
+		unescape([]byte(html.EscapeString(value))),
 		unescape(escaped),
 		unescape(escapeJSON(string(escaped))),
 	}

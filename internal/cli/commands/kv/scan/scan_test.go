@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
 	"io"
 	"maps"
 	"math/rand/v2"
@@ -125,6 +126,10 @@ var encodings = map[string]func(string) string{
 	"indented, CRLF":       func(v string) string { return strings.ReplaceAll(v, "\n", "\r\n    ") },
 	"commented out":        func(v string) string { return "# " + strings.ReplaceAll(v, "\n", "\n  # ") },
 	"single quotes":        func(v string) string { return strings.ReplaceAll(v, "'", "''") },
+	"Compose":              func(v string) string { return strings.ReplaceAll(v, "$", "$$") },
+	"CSV":                  func(v string) string { return strings.ReplaceAll(v, `"`, `""`) },
+	"HTML":                 html.EscapeString,
+	"XML":                  strings.NewReplacer("&", "&amp;", "<", "&#x3C;", `"`, "&quot;", "'", "&apos;").Replace,
 	"query":                url.QueryEscape,
 	"path":                 url.PathEscape,
 	"lower-case percent":   func(v string) string { return "%" + strings.ReplaceAll(fmt.Sprintf("% x", v), " ", "%") },
@@ -153,7 +158,7 @@ func TestFindsEncodedValues(t *testing.T) {
 	const letters = "abcdefxunXYZ0123456789"
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 2))
-		alphabet := []string{letters, letters + "%%\\\"'+/&<?~ \n", letters + "äß€😀\x01"}[seed%3]
+		alphabet := []string{letters, letters + "%%\\\"'+/&<?~$ \n", letters + "äß€😀\x01"}[seed%3]
 		stem := randomText(random, letters, 3) + randomText(random, alphabet, random.IntN(60)) + randomText(random, letters, 4)
 		scanner := NewScanner(NewIndex([]string{stem + "1", stem + "2"})) // base64 shares most bits of the last byte
 

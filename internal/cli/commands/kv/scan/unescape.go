@@ -2,12 +2,18 @@ package scan
 
 import (
 	"bytes"
+	"html"
 	"strings"
+	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 )
 
-// unescaper decodes the percent escapes of URLs, and the backslash escapes of JSON, YAML and shells. It passes on an invalid one unchanged.
+// longestEntity allows for names, and for any code point.
+const longestEntity = len("&#x0010ffff;")
+
+// unescaper decodes the percent escapes of URLs, the entities of XML and HTML, and the backslash escapes of JSON, YAML and shells.
+// It passes on an invalid one unchanged.
 type unescaper struct {
 	next      stage
 	out       []byte
@@ -18,7 +24,7 @@ type unescaper struct {
 
 func (u *unescaper) write(p []byte, line int) {
 	u.line = line
-	hasEscape := len(u.escape) > 0 || bytes.IndexByte(p, '\\') >= 0 || bytes.IndexByte(p, '%') >= 0
+	hasEscape := len(u.escape) > 0 || bytes.IndexByte(p, '\\') >= 0 || bytes.IndexByte(p, '%') >= 0 || bytes.IndexByte(p, '&') >= 0
 	if !hasEscape {
 		u.next.write(p, line)
 		return
@@ -30,7 +36,7 @@ func (u *unescaper) write(p []byte, line int) {
 	for len(p) > 0 {
 		b := p[0]
 		p = p[1:]
-		if b == '\\' || b == '%' {
+		if b == '\\' || b == '%' || b == '&' {
 			u.escape = append(u.escape, b)
 			p = u.continueEscape(p)
 		} else {
@@ -54,9 +60,16 @@ func (u *unescaper) send() {
 
 // continueEscape reads until the escape is complete or invalid, and returns the rest of p.
 func (u *unescaper) continueEscape(p []byte) []byte {
+	if u.escape[0] == '&' {
+		return u.continueEntity(p)
+	}
+
 	for i, b := range p {
 		followsBackslash := string(u.escape) == `\`
 		switch {
+		case followsBackslash && b == '&': // XML does not escape a backslash, so an entity may follow it
+			u.escape[0] = b
+			return u.continueEntity(p[i+1:])
 		case followsBackslash && !strings.ContainsRune("xuU", rune(b)):
 			u.out = appendEscaped(u.out, b)
 			u.escape = u.escape[:0]
@@ -72,6 +85,24 @@ func (u *unescaper) continueEscape(p []byte) []byte {
 			u.escape = u.escape[:0]
 			return p[i+1:]
 		}
+	}
+	return nil
+}
+
+func (u *unescaper) continueEntity(p []byte) []byte {
+	for i, b := range p {
+		if b == ';' {
+			u.out = append(u.out, html.UnescapeString(string(u.escape)+";")...)
+			u.escape = u.escape[:0]
+			return p[i+1:]
+		}
+
+		isInName := b == '#' || unicode.IsLetter(rune(b)) || unicode.IsDigit(rune(b))
+		if !isInName || len(u.escape) == longestEntity {
+			u.abandonEscape()
+			return p[i:]
+		}
+		u.escape = append(u.escape, b)
 	}
 	return nil
 }
