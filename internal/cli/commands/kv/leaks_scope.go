@@ -104,9 +104,7 @@ func (s *leakScope) addReadable(ctx context.Context, namespace string) error {
 
 	for _, mount := range mounts {
 		for _, key := range readableKeys(acl["exact_paths"], mount, namespace) {
-			if key != "" && !strings.HasSuffix(key, "/") {
-				s.secrets[mount.Child(key)] = true
-			}
+			s.addSecret(mount, key)
 		}
 		for _, pattern := range readableKeys(acl["glob_paths"], mount, namespace) {
 			if err := s.addPattern(ctx, mount, pattern); err != nil {
@@ -115,6 +113,13 @@ func (s *leakScope) addReadable(ctx context.Context, namespace string) error {
 		}
 	}
 	return nil
+}
+
+// addSecret adds the secret that a rule names, unless it names a folder.
+func (s *leakScope) addSecret(mount cli.KVPath, key string) {
+	if key != "" && !strings.HasSuffix(key, "/") {
+		s.secrets[mount.Child(key)] = true
+	}
 }
 
 func (s *leakScope) kvMounts(ctx context.Context) ([]cli.KVPath, error) {
@@ -177,6 +182,13 @@ func (s *leakScope) addPattern(ctx context.Context, mount cli.KVPath, pattern st
 	fixed := segments[:len(segments)-1]
 	if i := slices.Index(fixed, "+"); i >= 0 {
 		fixed = fixed[:i]
+	}
+
+	// The server drops a final "*", and also lists a rule such as secret/+/name here. So this may be one secret, or a prefix.
+	// The secret is read, and only a longer name is probed.
+	if !slices.Contains(segments, "+") {
+		s.addSecret(mount, pattern)
+		segments[len(segments)-1] += rand.Text()
 	}
 
 	folder := mount.Child(strings.Join(fixed, "/"))

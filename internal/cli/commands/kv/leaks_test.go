@@ -51,6 +51,7 @@ func TestLeaks(t *testing.T) {
 		"empty":          (*treeTest).failsWithoutText,
 		"interrupt":      (*treeTest).reportsFindingsAfterAnInterrupt,
 		"nothing-staged": (*treeTest).readsNothingForAnEmptyCommit,
+		"exact-rules":    (*treeTest).readsSecretsThatRulesName,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -397,4 +398,16 @@ func (t *treeTest) reportsFindingsAfterAnInterrupt() {
 	if !strings.Contains(out.String(), incomplete) {
 		t.Error(&out)
 	}
+}
+
+func (t *treeTest) readsSecretsThatRulesName() {
+	t.put(treeData, "v2/plain", "v2/other")
+	t.writeFile("clean")
+	for _, rule := range []string{"v2/+/plain", "+/data/plain"} {
+		t.loginWithPolicy(`path "` + rule + `" { capabilities = ["read"] }`)
+		t.kv("leaks clean", 0, noLeaks, "of 1 secret.")
+	}
+
+	t.loginWithPolicy(`path "v2/+/plain*" { capabilities = ["read"] }`)
+	t.leaksIncomplete("clean", "may read in v2/, but not list")
 }
