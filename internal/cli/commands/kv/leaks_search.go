@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
@@ -136,22 +137,27 @@ func (s *leakSearch) markSeen(at source.Location, value int) (isFirst bool) {
 	return s.firstSeen[id] == at.Revision
 }
 
-// mask hides the values in a name or message. It keeps the pieces between separators that have none, unless a value spans them.
+// mask hides the values in a name or message. It replaces only the pieces between separators that a value touches.
 func (s *leakSearch) mask(text, separator string) string {
 	if !s.scanner.Contains(text) {
 		return text
 	}
 
-	pieces := strings.Split(text, separator)
-	for i, piece := range pieces {
-		if s.scanner.Contains(piece) {
-			pieces[i] = maskedText
-		}
+	hasValue := func(pieces []string) bool { return s.scanner.Contains(strings.Join(pieces, separator)) }
+	var kept []string
+	rest := strings.Split(text, separator)
+	for hasValue(rest) {
+		end := sort.Search(len(rest), func(i int) bool { return hasValue(rest[:i]) })
+		start := sort.Search(end, func(i int) bool { return !hasValue(rest[i+1 : end]) })
+		kept = append(append(kept, rest[:start]...), maskedText)
+		rest = rest[end:]
 	}
-	if masked := strings.Join(pieces, separator); !s.scanner.Contains(masked) {
-		return masked
+
+	kept = append(kept, rest...)
+	if hasValue(kept) {
+		return maskedText
 	}
-	return maskedText
+	return strings.Join(kept, separator)
 }
 
 // maskError returns err, unless its message has a value.

@@ -165,12 +165,17 @@ func (t *treeTest) masksValuesInNames() {
 	t.writeFile("dir/"+leakedValue+".txt", otherValue)
 	t.writeFile("dir/with/s3cret-value")
 
-	t.leaks("dir", "dir/<masked> (name)  v1/a#k  current", "dir/<masked>:1  v1/<masked>#<masked>  current", "<masked> (name)  v1/b#k  current")
+	t.leaks("dir", "dir/<masked> (name)  v1/a#k  current", "dir/<masked>:1  v1/<masked>#<masked>  current",
+		"dir/<masked> (name)  v1/b#k  current")
 	t.kv("leaks -format=json dir", 1, "masked")
 	t.leaksIncomplete(leakedValue, "<masked>")
 
 	t.at(1, "GET v1/b").response = clitest.Response{Status: 405, Body: `{"errors":["about ` + leakedValue + `"]}`}
 	t.leaksIncomplete("dir", "about <masked>")
+
+	t.put(`{"k":"correct horse battery"}`, "v1/c")
+	t.at(1, "GET v1/b").response = clitest.Response{Status: 400, Body: `{"errors":["about correct horse battery here"]}`}
+	t.kv("leaks dir", 1, "cannot read v1/b: about <masked> here")
 }
 
 func (t *treeTest) reportsLeaksAsJSON() {
