@@ -67,9 +67,9 @@ func workOnLaptop(t *testing.T, g *guide, password string) {
 	g.does(t, `vault run -env-file=dev.env -- printenv DB_PASSWORD | grep -Fx 'correct $horse'`)
 
 	g.does(t, "git init -q && git config user.name Ann && git config user.email ann@example.com")
-	g.follow(t, "Keep secrets out of Git", []expectation{
-		{prints: []string{`^\.env:2  secret/dev/shop#DB_PASSWORD  current$`, `^refused$`}},
-	})
+	g.follow(t, "Keep secrets out of Git", []expectation{{prints: []string{`^Installed \.git/hooks/pre-commit$`}}})
+	g.does(t, `git add .env && ! REFUSAL=$(git commit -m 'Add settings' 2>&1)`)
+	g.does(t, `grep -Fx '.env:2  secret/dev/shop#DB_PASSWORD  current' <<<"$REFUSAL" && ! git rev-parse --quiet --verify HEAD`)
 	g.does(t, "git rm -q --cached .env && git add dev.env && git commit -q -m 'Add settings'")
 
 	g.does(t, "TOKEN=$(vault print token)\nVAULT_TOKEN=$TOKEN vault token lookup")
