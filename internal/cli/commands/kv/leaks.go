@@ -36,7 +36,7 @@ the symbolic links and special files inside a directory.
 
 The exit code is 1 for a finding, 0 for a complete search without one, and 2 for an incomplete search or any error.
 Secrets that you may not read, deleted versions and skipped values are counted, but leave the search complete.
-A folder that you may read but not list makes it incomplete: name its secrets with -path. So does empty stdin,
+A KV folder that you may read but not list makes it incomplete: name its secrets with -path. So does empty stdin,
 or a FILE in which nothing was searched.
 
 The reads are audited, but "{program} kv stale" does not count them as use. Earlier server releases do.`,
@@ -45,11 +45,11 @@ The reads are audited, but "{program} kv stale" does not count them as use. Earl
 			f.BoolVar(&l.staged, "staged", false, "Search the files that the next commit would add or change, as they are in Git's index.")
 			f.BoolVar(&l.history, "history", false, "Search the files and messages of all Git refs. A finding names the first commit "+
 				"that has the value in that file. Reflogs are not searched.")
-			f.Var(&l.paths, "path", "KV mount, folder or secret whose values to search for. May be given more than once. "+
+			f.Var(&l.paths, "path", "KV mount, KV folder or secret whose values to search for. May be given more than once. "+
 				"The default is every `path` that you can read.")
 			f.Var(&l.filter.ignored, "ignore", "Skip the values of this `path#key`, written as in a finding. May be given more than once.")
-			f.IntVar(&l.filter.minLength, "min-length", 8, "Skip values that have fewer bytes, not counting white space. The default is 8, "+
-				"and the minimum is 4.")
+			f.IntVar(&l.filter.minLength, "min-length", 8,
+				"Skip values that have fewer bytes, not counting white space. The default is 8, and the minimum is 4.")
 			f.BoolVar(&l.filter.includePublic, "include-public", false,
 				"Also search for values that look public, such as host names, user names, URLs without credentials and certificates.")
 			return cli.Request(l.run).Action()

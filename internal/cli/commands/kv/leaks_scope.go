@@ -301,7 +301,8 @@ func (s *leakScope) allGaps() []error {
 	var unlisted []error
 	for folder, access := range s.folders {
 		if access == folderIsGap {
-			unlisted = append(unlisted, fmt.Errorf("the token may read in %s, but not list it: allow list, or name the secrets with -path", folder))
+			err := fmt.Errorf("the token may read in %s, but not list it: allow list, or name the secrets with -path", folder)
+			unlisted = append(unlisted, err)
 		}
 	}
 	slices.SortFunc(unlisted, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })

@@ -116,8 +116,10 @@ func (t *treeTest) findsAllVersions() {
 }
 
 func (t *treeTest) skipsShortAndPublicValues() {
-	t.put(`{"host":"db.example.com","user":"shop_user","pin":"98765","url":"postgres://shop_user:an%2Fs3cret-value@db.example.com/shop"}`, "v2/db")
-	pullSecret := base64.StdEncoding.EncodeToString([]byte(`{"auth":"` + base64.StdEncoding.EncodeToString([]byte("ann:an/s3cret-value")) + `"}`))
+	t.put(`{"host":"db.example.com","user":"shop_user","pin":"98765",
+		"url":"postgres://shop_user:an%2Fs3cret-value@db.example.com/shop"}`, "v2/db")
+	auth := base64.StdEncoding.EncodeToString([]byte("ann:an/s3cret-value"))
+	pullSecret := base64.StdEncoding.EncodeToString([]byte(`{"auth":"` + auth + `"}`))
 	t.writeFile("f", "db.example.com", "shop_user", "98765", pullSecret, "postgres://shop_user:an%2Fs3cret-value@db.example.com/shop")
 
 	out := t.leaks("f", "f:4  v2/db#url  current", "f:5  v2/db#url  current")
@@ -222,7 +224,8 @@ func (t *treeTest) limitsFindings() {
 }
 
 func (t *treeTest) searchesWithANarrowPolicy() {
-	t.put(treeData, "v2/apps/shop/db", "v2/apps/shop/denied", "v2/apps/shop/hidden/x", "v2/apps/blog/db", "v1/shared/smtp", "v1/shared/other")
+	t.put(treeData, "v2/apps/shop/db", "v2/apps/shop/denied", "v2/apps/shop/hidden/x", "v2/apps/blog/db")
+	t.put(treeData, "v1/shared/smtp", "v1/shared/other")
 	t.put(treeOther, "v2/apps/shop/db", "v2/apps/shop/limited")
 	t.put(`{"k":"limited-s3cret-value"}`, "v2/apps/shop/limited")
 	t.loginWithPolicy(`
@@ -266,7 +269,8 @@ func (t *treeTest) noticesUnlistableSecrets() {
 	t.leaksIncomplete("-path=v2/apps/shop/ clean", "but not list")
 
 	t.login("v2/data/apps/shop/db read", "v1/* read list")
-	t.at(1, "GET sys/internal/ui/resultant-acl").response = clitest.Response{Status: 403, Body: `{"errors":["permission denied"]}`} // as Vault does
+	denied := clitest.Response{Status: 403, Body: `{"errors":["permission denied"]}`} // as Vault responds
+	t.at(1, "GET sys/internal/ui/resultant-acl").response = denied
 	t.leaksIncomplete("clean", "default policy")
 }
 
@@ -395,7 +399,8 @@ func (t *treeTest) reportsFindingsAfterAnInterrupt() {
 
 	var out strings.Builder
 	env := map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}
-	sys := cli.IO{Stdin: stdin, Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}
+	lookupEnv := func(name string) (string, bool) { return env[name], env[name] != "" }
+	sys := cli.IO{Stdin: stdin, Stdout: &out, Stderr: &out, LookupEnv: lookupEnv}
 	code := cli.Run(ctx, strings.Fields("vault kv leaks -"), sys, clitest.NewTable(cli.Build{}), nil)
 	if want := "-:1  v1/a#k  current\nError: interrupted"; code != 1 || !strings.HasPrefix(out.String(), want) {
 		t.Errorf("exit code %d:\n%s", code, &out)
