@@ -2,8 +2,11 @@ package kv
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/hashicorp/vault/api"
 
@@ -28,12 +31,13 @@ versions. It never prints a value, and sends none of the text to the server.
     $ kubectl logs deploy/web | {cmd} -
 
 It also finds values that are base64-encoded, URL-encoded, JSON-escaped, indented or in UTF-16, and the passwords
-inside connection strings and JSON values. It does not unpack compressed files. Inside a directory, it skips
-symbolic links and special files.
+inside connection strings and configuration files. It unpacks gzip and tar. It skips other compressed files, and
+the symbolic links and special files inside a directory.
 
 The exit code is 1 for a finding, 0 for a complete search without one, and 2 for an incomplete search or any error.
 Secrets that you may not read, deleted versions and skipped values are counted, but leave the search complete.
-A folder that you may read but not list makes it incomplete: name its secrets with -path.
+A KV folder that you may read but not list makes it incomplete: name its secrets with -path. So does empty stdin,
+or a FILE in which nothing was searched.
 
 The reads are audited, but "{program} kv stale" does not count them as use. Earlier server releases do.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
@@ -41,16 +45,19 @@ The reads are audited, but "{program} kv stale" does not count them as use. Earl
 			f.BoolVar(&l.staged, "staged", false, "Search the files that the next commit would add or change, as they are in Git's index.")
 			f.BoolVar(&l.history, "history", false, "Search the files and messages of all Git refs. A finding names the first commit "+
 				"that has the value in that file. Reflogs are not searched.")
-			f.Var(&l.paths, "path", "KV mount, folder or secret whose values to search for. May be given more than once. "+
+			f.Var(&l.paths, "path", "KV mount, KV folder or secret whose values to search for. May be given more than once. "+
 				"The default is every `path` that you can read.")
-			f.IntVar(&l.filter.minLength, "min-length", 8, "Skip values that have fewer bytes, not counting white space. The default is 8, "+
-				"and the minimum is 4.")
+			f.Var(&l.filter.ignored, "ignore", "Skip the values of this `path#key`, written as in a finding. May be given more than once.")
+			f.IntVar(&l.filter.minLength, "min-length", 8,
+				"Skip values that have fewer bytes, not counting white space. The default is 8, and the minimum is 4.")
 			f.BoolVar(&l.filter.includePublic, "include-public", false,
 				"Also search for values that look public, such as host names, user names, URLs without credentials and certificates.")
 			return cli.Request(l.run).Action()
 		},
 	}
 }
+
+var errInterrupted = errors.New("interrupted before the search finished")
 
 type kvLeaks struct {
 	staged, history bool
@@ -70,6 +77,10 @@ func (l *kvLeaks) run(ctx context.Context, c *cli.Call, client *api.Client) erro
 	}
 
 	values := newKnownValues(kv, l.filter)
+	if onlyStaged := len(c.Args) == 0 && !l.history; onlyStaged && source.IsNothingStaged(ctx) {
+		return newLeakSearch(values, c.StatusLine).report().print(c)
+	}
+
 	loadErr := values.load(ctx, l.paths, client.Namespace())
 	search := newLeakSearch(values, c.StatusLine)
 	if loadErr != nil {
@@ -78,7 +89,7 @@ func (l *kvLeaks) run(ctx context.Context, c *cli.Call, client *api.Client) erro
 
 	l.visitSources(ctx, c, search)
 	if ctx.Err() != nil {
-		return explainStop(ctx, ctx.Err())
+		search.gaps = []error{errInterrupted} // the other errors may only be its effects
 	}
 
 	report := search.report()
@@ -92,18 +103,23 @@ func (l *kvLeaks) checkArguments(files []string) error {
 		return cli.Usagef(`Nothing to search: name a file or directory, or pass "-" for stdin, -staged or -history`)
 	case l.filter.minLength < scan.MinLength:
 		return cli.Usagef("-min-length must be at least %d", scan.MinLength)
+	case slices.ContainsFunc(l.filter.ignored, func(name string) bool { return !strings.Contains(name, "#") }):
+		return cli.Usagef("-ignore needs a secret and its key, such as secret/app#STAGE")
 	}
 	return nil
 }
 
 func (l *kvLeaks) visitSources(ctx context.Context, c *cli.Call, search *leakSearch) {
 	for _, file := range c.Args {
-		if file != "-" {
+		files, gaps := search.files, len(search.gaps)
+		if file == "-" {
+			source.Stdin(ctx, c.Stdin, search)
+		} else {
 			source.Files(ctx, file, search)
-			continue
 		}
-		if err := search.Visit(ctx, source.Location{Kind: source.Content, File: file}, c.Stdin); err != nil {
-			search.Fail(fmt.Errorf("cannot read stdin: %w", err))
+
+		if search.files == files && len(search.gaps) == gaps {
+			search.Fail(fmt.Errorf("nothing was searched in %s: it has no files, or only skipped ones", file))
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
@@ -65,18 +66,29 @@ func (s *leakSearch) Skip(kind string) { s.skipped[kind]++ }
 func (s *leakSearch) Fail(err error) { s.gaps = append(s.gaps, err) }
 
 func (s *leakSearch) Visit(ctx context.Context, at source.Location, text io.Reader) error {
-	if at.Kind == source.Message {
+	err := source.Unpack(at, text, func(at source.Location, text io.Reader, isCompressed bool) error {
+		return s.visitUnpacked(ctx, at, text, isCompressed)
+	})
+	if err != nil { // one damaged archive must not stop the search of a history
+		s.Fail(fmt.Errorf("cannot read %s: %w", cmp.Or(at.File, at.Revision), err))
+	}
+	return ctx.Err()
+}
+
+func (s *leakSearch) visitUnpacked(ctx context.Context, at source.Location, text io.Reader, isCompressed bool) error {
+	switch {
+	case isCompressed:
+		s.Skip("compressed file")
+	case at.Kind == source.Message:
 		s.messages++
-	} else {
+	default:
 		s.files++
 	}
 	s.status.Set("Searching: " + cli.CountOf(s.files, "file"))
 
 	name := at
 	name.Kind = inFileName
-	if err := s.search(ctx, name, strings.NewReader(at.File)); err != nil {
-		return err
-	}
+	_ = s.search(ctx, name, strings.NewReader(at.File)) // only an interrupt can fail it, and the text that was read still counts
 	return s.search(ctx, at, text)
 }
 
@@ -125,22 +137,27 @@ func (s *leakSearch) markSeen(at source.Location, value int) (isFirst bool) {
 	return s.firstSeen[id] == at.Revision
 }
 
-// mask hides the values in a name or message. It keeps the pieces between separators that have none, unless a value spans them.
+// mask hides the values in a name or message. It replaces only the pieces between separators that a value touches.
 func (s *leakSearch) mask(text, separator string) string {
 	if !s.scanner.Contains(text) {
 		return text
 	}
 
-	pieces := strings.Split(text, separator)
-	for i, piece := range pieces {
-		if s.scanner.Contains(piece) {
-			pieces[i] = maskedText
-		}
+	hasValue := func(pieces []string) bool { return s.scanner.Contains(strings.Join(pieces, separator)) }
+	var kept []string
+	rest := strings.Split(text, separator)
+	for hasValue(rest) {
+		end := sort.Search(len(rest), func(i int) bool { return hasValue(rest[:i]) })
+		start := sort.Search(end, func(i int) bool { return !hasValue(rest[i+1 : end]) })
+		kept = append(append(kept, rest[:start]...), maskedText)
+		rest = rest[end:]
 	}
-	if masked := strings.Join(pieces, separator); !s.scanner.Contains(masked) {
-		return masked
+
+	kept = append(kept, rest...)
+	if hasValue(kept) {
+		return maskedText
 	}
-	return maskedText
+	return strings.Join(kept, separator)
 }
 
 // maskError returns err, unless its message has a value.

@@ -1,9 +1,14 @@
 package kv
 
 import (
+	"archive/tar"
+	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,6 +16,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
@@ -25,21 +31,27 @@ const (
 func TestLeaks(t *testing.T) {
 	root := startTreeServer(t)
 	for name, test := range map[string]func(*treeTest){
-		"versions":      (*treeTest).findsAllVersions,
-		"filters":       (*treeTest).skipsShortAndPublicValues,
-		"files":         (*treeTest).searchesFiles,
-		"names":         (*treeTest).masksValuesInNames,
-		"json":          (*treeTest).reportsLeaksAsJSON,
-		"usage":         (*treeTest).failsWithoutASearch,
-		"limit":         (*treeTest).limitsFindings,
-		"narrow-policy": (*treeTest).searchesWithANarrowPolicy,
-		"unlistable":    (*treeTest).noticesUnlistableSecrets,
-		"server-errors": (*treeTest).survivesOnlyRateLimits,
-		"namespace":     (*treeTest).searchesANamespace,
-		"tracking":      (*treeTest).leavesSecretsUnread,
-		"staged":        (*treeTest).searchesTheIndex,
-		"history":       (*treeTest).searchesAllRefs,
-		"clones":        (*treeTest).noticesMissingHistory,
+		"versions":       (*treeTest).findsAllVersions,
+		"filters":        (*treeTest).skipsShortAndPublicValues,
+		"files":          (*treeTest).searchesFiles,
+		"names":          (*treeTest).masksValuesInNames,
+		"json":           (*treeTest).reportsLeaksAsJSON,
+		"usage":          (*treeTest).failsWithoutASearch,
+		"limit":          (*treeTest).limitsFindings,
+		"narrow-policy":  (*treeTest).searchesWithANarrowPolicy,
+		"unlistable":     (*treeTest).noticesUnlistableSecrets,
+		"server-errors":  (*treeTest).survivesOnlyRateLimits,
+		"namespace":      (*treeTest).searchesANamespace,
+		"tracking":       (*treeTest).leavesSecretsUnread,
+		"staged":         (*treeTest).searchesTheIndex,
+		"history":        (*treeTest).searchesAllRefs,
+		"clones":         (*treeTest).noticesMissingHistory,
+		"ignore":         (*treeTest).ignoresKeys,
+		"archives":       (*treeTest).unpacksArchives,
+		"empty":          (*treeTest).failsWithoutText,
+		"interrupt":      (*treeTest).reportsFindingsAfterAnInterrupt,
+		"nothing-staged": (*treeTest).readsNothingForAnEmptyCommit,
+		"exact-rules":    (*treeTest).readsSecretsThatRulesName,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -104,8 +116,10 @@ func (t *treeTest) findsAllVersions() {
 }
 
 func (t *treeTest) skipsShortAndPublicValues() {
-	t.put(`{"host":"db.example.com","user":"shop_user","pin":"98765","url":"postgres://shop_user:an%2Fs3cret-value@db.example.com/shop"}`, "v2/db")
-	pullSecret := base64.StdEncoding.EncodeToString([]byte(`{"auth":"` + base64.StdEncoding.EncodeToString([]byte("ann:an/s3cret-value")) + `"}`))
+	t.put(`{"host":"db.example.com","user":"shop_user","pin":"98765",
+		"url":"postgres://shop_user:an%2Fs3cret-value@db.example.com/shop"}`, "v2/db")
+	auth := base64.StdEncoding.EncodeToString([]byte("ann:an/s3cret-value"))
+	pullSecret := base64.StdEncoding.EncodeToString([]byte(`{"auth":"` + auth + `"}`))
 	t.writeFile("f", "db.example.com", "shop_user", "98765", pullSecret, "postgres://shop_user:an%2Fs3cret-value@db.example.com/shop")
 
 	out := t.leaks("f", "f:4  v2/db#url  current", "f:5  v2/db#url  current")
@@ -153,12 +167,17 @@ func (t *treeTest) masksValuesInNames() {
 	t.writeFile("dir/"+leakedValue+".txt", otherValue)
 	t.writeFile("dir/with/s3cret-value")
 
-	t.leaks("dir", "dir/<masked> (name)  v1/a#k  current", "dir/<masked>:1  v1/<masked>#<masked>  current", "<masked> (name)  v1/b#k  current")
+	t.leaks("dir", "dir/<masked> (name)  v1/a#k  current", "dir/<masked>:1  v1/<masked>#<masked>  current",
+		"dir/<masked> (name)  v1/b#k  current")
 	t.kv("leaks -format=json dir", 1, "masked")
 	t.leaksIncomplete(leakedValue, "<masked>")
 
 	t.at(1, "GET v1/b").response = clitest.Response{Status: 405, Body: `{"errors":["about ` + leakedValue + `"]}`}
 	t.leaksIncomplete("dir", "about <masked>")
+
+	t.put(`{"k":"correct horse battery"}`, "v1/c")
+	t.at(1, "GET v1/b").response = clitest.Response{Status: 400, Body: `{"errors":["about correct horse battery here"]}`}
+	t.kv("leaks dir", 1, "cannot read v1/b: about <masked> here")
 }
 
 func (t *treeTest) reportsLeaksAsJSON() {
@@ -173,6 +192,7 @@ func (t *treeTest) reportsLeaksAsJSON() {
 		"complete": false,
 		"errors": ["stat missing: no such file or directory"],
 		"counts": {"secrets": 1, "values": 2, "short_values": 0, "public_values": 0, "deleted_versions": 0, "denied_folders": 0,
+			"ignored_values": 0,
 			"denied_secrets": 0, "denied_version_histories": 0, "files": 1, "messages": 0, "skipped_files": {}}}`), &want))
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v\nwant %v", got, want)
@@ -204,7 +224,8 @@ func (t *treeTest) limitsFindings() {
 }
 
 func (t *treeTest) searchesWithANarrowPolicy() {
-	t.put(treeData, "v2/apps/shop/db", "v2/apps/shop/denied", "v2/apps/shop/hidden/x", "v2/apps/blog/db", "v1/shared/smtp", "v1/shared/other")
+	t.put(treeData, "v2/apps/shop/db", "v2/apps/shop/denied", "v2/apps/shop/hidden/x", "v2/apps/blog/db")
+	t.put(treeData, "v1/shared/smtp", "v1/shared/other")
 	t.put(treeOther, "v2/apps/shop/db", "v2/apps/shop/limited")
 	t.put(`{"k":"limited-s3cret-value"}`, "v2/apps/shop/limited")
 	t.loginWithPolicy(`
@@ -248,7 +269,8 @@ func (t *treeTest) noticesUnlistableSecrets() {
 	t.leaksIncomplete("-path=v2/apps/shop/ clean", "but not list")
 
 	t.login("v2/data/apps/shop/db read", "v1/* read list")
-	t.at(1, "GET sys/internal/ui/resultant-acl").response = clitest.Response{Status: 403, Body: `{"errors":["permission denied"]}`} // as Vault does
+	denied := clitest.Response{Status: 403, Body: `{"errors":["permission denied"]}`} // as Vault responds
+	t.at(1, "GET sys/internal/ui/resultant-acl").response = denied
 	t.leaksIncomplete("clean", "default policy")
 }
 
@@ -303,4 +325,99 @@ func (t *treeTest) leavesSecretsUnread() {
 	if out := t.kv("metadata get v2/searched", 0); strings.Contains(out, "last_read") {
 		t.Errorf("the search counts as use:\n%s", out)
 	}
+}
+
+func (t *treeTest) ignoresKeys() {
+	t.put(`{"color":"turquoise","shape":"rectangle","k":"`+leakedValue+`"}`, "v2/a")
+	t.put(`{"color":"turquoise"}`, "v2/b")
+	t.writeFile("f", "turquoise", "rectangle", leakedValue)
+
+	out := t.leaks("-ignore=v2/a#color -ignore=v2/a#shape f", "f:1  v2/b#color  current", "f:3  v2/a#k  current")
+	if !strings.Contains(out, "2 ignored values") {
+		t.Error(out)
+	}
+	t.leaksIncomplete("-ignore=v2/a f", "-ignore needs")
+}
+
+func (t *treeTest) unpacksArchives() {
+	t.put(treeData, "v1/a")
+	t.writeFile("log.gz", t.gzip("\n"+leakedValue))
+	t.writeFile("chart.tgz", t.gzip(t.tar("charts/db.tgz", t.gzip(t.tar("values.yaml", leakedValue)))))
+	t.leaks("log.gz chart.tgz", "log.gz:2  v1/a#k  current", "chart.tgz!charts/db.tgz!values.yaml:1  v1/a#k  current")
+
+	t.writeFile("cut.gz", t.gzip("nothing here")[:15])
+	t.leaksIncomplete("cut.gz", "cannot read cut.gz")
+
+	t.writeFile("dir/a.zip", "PK\x03\x04")
+	t.writeFile("dir/a.bz2", "BZh91AY&SY")
+	t.leaksIncomplete("dir/a.zip", "nothing was searched in dir/a.zip")
+	t.writeFile("dir/clean")
+	t.kv("leaks dir", 0, "Searched 1 file", "Skipped: 2 compressed files")
+}
+
+func (t *treeTest) gzip(text string) string {
+	var packed strings.Builder
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write([]byte(text))
+	t.must(errors.Join(err, w.Close()))
+	return packed.String()
+}
+
+func (t *treeTest) tar(name, text string) string {
+	var packed strings.Builder
+	w := tar.NewWriter(&packed)
+	t.must(w.WriteHeader(&tar.Header{Name: name, Size: int64(len(text))}))
+	_, err := w.Write([]byte(text))
+	t.must(errors.Join(err, w.Close()))
+	return packed.String()
+}
+
+func (t *treeTest) failsWithoutText() {
+	t.put(treeData, "v1/a")
+	t.must(os.MkdirAll("dir/empty", 0o700))
+	t.writeFile("clean")
+	t.leaksIncomplete("clean dir", "nothing was searched in dir")
+
+	terminal := clitest.Terminal{Env: map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}}
+	if got := terminal.Run("kv", "leaks", "-"); got.Code != 2 || !strings.Contains(got.Stderr, "stdin is empty") {
+		t.Errorf("stdin: %+v", got)
+	}
+}
+
+func (t *treeTest) reportsFindingsAfterAnInterrupt() {
+	t.put(treeData, "v1/a")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+
+	stdin, producer := io.Pipe()
+	defer producer.Close()
+	go func() {
+		_, _ = io.WriteString(producer, leakedValue)
+		_, _ = producer.Write(nil) // returns when the command reads again
+		interrupt()
+	}()
+
+	var out strings.Builder
+	env := map[string]string{"VAULT_ADDR": t.root.Address(), "VAULT_TOKEN": "root"}
+	lookupEnv := func(name string) (string, bool) { return env[name], env[name] != "" }
+	sys := cli.IO{Stdin: stdin, Stdout: &out, Stderr: &out, LookupEnv: lookupEnv}
+	code := cli.Run(ctx, strings.Fields("vault kv leaks -"), sys, clitest.NewTable(cli.Build{}), nil)
+	if want := "-:1  v1/a#k  current\nError: interrupted"; code != 1 || !strings.HasPrefix(out.String(), want) {
+		t.Errorf("exit code %d:\n%s", code, &out)
+	}
+	if !strings.Contains(out.String(), incomplete) {
+		t.Error(&out)
+	}
+}
+
+func (t *treeTest) readsSecretsThatRulesName() {
+	t.put(treeData, "v2/plain", "v2/other")
+	t.writeFile("clean")
+	for _, rule := range []string{"v2/+/plain", "+/data/plain"} {
+		t.loginWithPolicy(`path "` + rule + `" { capabilities = ["read"] }`)
+		t.kv("leaks clean", 0, noLeaks, "of 1 secret.")
+	}
+
+	t.loginWithPolicy(`path "v2/+/plain*" { capabilities = ["read"] }`)
+	t.leaksIncomplete("clean", "may read in v2/, but not list")
 }

@@ -64,10 +64,14 @@ func splitText(key, text string) []Part {
 
 // withContainer adds the text that parts were decoded from, if any is secret. Each of them may be too short to search for.
 func withContainer(text string, parts []Part) []Part {
-	if slices.ContainsFunc(parts, func(p Part) bool { return !p.IsPublic }) {
+	if len(secretParts(parts)) > 0 {
 		return append(parts, Part{Text: text})
 	}
 	return parts
+}
+
+func secretParts(parts []Part) []Part {
+	return slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return p.IsPublic })
 }
 
 func decodeJSON(text string) (document any, ok bool) {
@@ -83,7 +87,7 @@ func decodeJSON(text string) (document any, ok bool) {
 // decodeBase64 returns the text that encoded stands for. A short password could decode to text by chance.
 func decodeBase64(encoded string) (text string, ok bool) {
 	const shortest = 16
-	decoded, err := base64.StdEncoding.DecodeString(encoded)
+	decoded, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
 	if err != nil || len(encoded) < shortest {
 		return "", false
 	}
@@ -91,22 +95,4 @@ func decodeBase64(encoded string) (text string, ok bool) {
 	text = strings.TrimSpace(string(decoded))
 	isBinary := strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) })
 	return text, text != "" && utf8.ValidString(text) && !isBinary
-}
-
-// cutPEM returns the bodies of the PEM blocks in text, and what surrounds the blocks.
-// It is more lenient than encoding/pem, because keys are often stored indented, or on one line.
-func cutPEM(text string) (blocks []Part, rest string) {
-	for {
-		before, block, _ := strings.Cut(text, "-----BEGIN ")
-		label, block, _ := strings.Cut(block, "-----")
-		body, after, isComplete := strings.Cut(block, "-----END "+label+"-----")
-		if !isComplete {
-			return blocks, strings.TrimSpace(rest + text)
-		}
-
-		body = strings.NewReplacer(`\n`, "\n", `\r`, "").Replace(body)
-		blocks = append(blocks, Part{Text: strings.TrimSpace(body), IsPublic: publicLabel().MatchString(label)})
-		rest += before + "\n"
-		text = after
-	}
 }
