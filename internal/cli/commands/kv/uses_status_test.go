@@ -19,10 +19,10 @@ func TestUseStatuses(t *testing.T) {
 		}
 		Resource reportedResource // each case overrides some fields
 		Cases    []struct {
-			Name        string
-			Unversioned bool
-			Resource    json.RawMessage
-			Want        []string
+			Name     string
+			Current  string // "unknown", "none", or "" for the shared one
+			Resource json.RawMessage
+			Want     []string
 		}
 	}
 	file, err := os.ReadFile("testdata/uses.json")
@@ -38,7 +38,8 @@ func TestUseStatuses(t *testing.T) {
 		if err := json.Unmarshal(c.Resource, &report.Resources[0]); err != nil {
 			t.Fatal(err)
 		}
-		if !c.Unversioned {
+		report.current.isUnknown = c.Current == "unknown"
+		if c.Current == "" {
 			report.current = currentVersion{version: vectors.Current.Version, written: vectors.Current.Written}
 		}
 

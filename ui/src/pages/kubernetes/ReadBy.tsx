@@ -27,7 +27,7 @@ export function ReadBy({ kv, path, isAllowed }: { kv: Kv; path: string; isAllowe
   return <Loaded of={query}>{(report) => <Report of={report} current={report.current} />}</Loaded>
 }
 
-function Report({ of: report, current }: { of: Consumers; current: CurrentVersion | undefined }) {
+function Report({ of: report, current }: { of: Consumers; current: CurrentVersion }) {
   const { resources, total } = report
   const uses = usesOf(resources, current, now())
 

@@ -3,6 +3,7 @@ import { read, readIn } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
 import { allows, type Capability } from '../../api/queries'
 import { at, type Kv } from '../secrets/kv'
+import type { CurrentVersion } from './uses'
 
 // What operators in Kubernetes report of the resources that use secrets here. The server's active node holds it in memory.
 
@@ -28,13 +29,13 @@ export function maySeeConsumers(granted: Record<string, Capability[]> | undefine
 
 export const readConsumers = async (kv: Kv, secret: string, signal: AbortSignal) => (await read(`${path}/${at.data(kv, secret)}`, { signal })).data
 
-async function readCurrentVersion(kv: Kv, secret: string, signal: AbortSignal) {
+async function readCurrentVersion(kv: Kv, secret: string, signal: AbortSignal): Promise<CurrentVersion> {
   try {
     const { data } = await readIn('kv-v2', kv.mount, `metadata/${secret}`, { signal })
     const written = data.versions[data.current_version]?.created_time
-    return written ? { version: String(data.current_version), written } : undefined
+    return written ? { version: String(data.current_version), written } : 'unknown'
   } catch (e) {
-    if (isForbidden(e) || isMissing(e)) return undefined
+    if (isForbidden(e) || isMissing(e)) return 'unknown'
     throw e
   }
 }

@@ -5,8 +5,8 @@ import { usesOf } from './uses'
 const vectors = JSON.parse(readFileSync(new URL('../../../../internal/cli/commands/kv/testdata/uses.json', import.meta.url), 'utf8'))
 const now = Date.parse(vectors.now)
 
-test.each(vectors.cases)('as vault kv uses: $name', ({ resource, unversioned, want }) => {
-  const uses = usesOf([{ ...vectors.resource, ...resource }], unversioned ? undefined : vectors.current, now)
+test.each(vectors.cases)('as vault kv uses: $name', ({ resource, current = 'known', want }) => {
+  const uses = usesOf([{ ...vectors.resource, ...resource }], { known: vectors.current, unknown: 'unknown', none: undefined }[current], now)
   expect(uses.map((use) => `${use.name} | ${use.status} | ${use.message}`)).toEqual(want)
 })
 

@@ -2,10 +2,8 @@
 import type { ConsumerWorkload } from '../../api/generated'
 import type { Consumer } from './consumers'
 
-export interface CurrentVersion {
-  version: string
-  written: string
-}
+/** It is undefined in KV version 1, and unknown if the secret does not exist or its metadata cannot be read. */
+export type CurrentVersion = { version: string; written: string } | 'unknown' | undefined
 
 /** Whether something has the secret's current version, or gets it before it next needs it. */
 interface Conclusion {
@@ -33,8 +31,8 @@ export const mayOmitWorkloads = ({ kind, target, incomplete }: Consumer) => kind
 
 export const hasManyClusters = (rows: { cluster: string }[]) => rows.some((row) => row.cluster !== rows[0]?.cluster)
 
-/** The rows of all resources, in the server's order. `current` is undefined if the secret has no version, or the caller cannot learn it. */
-export function usesOf(resources: Consumer[], current: CurrentVersion | undefined, now: number): Use[] {
+/** The rows of all resources, in the server's order. */
+export function usesOf(resources: Consumer[], current: CurrentVersion, now: number): Use[] {
   const uses = resources.flatMap((resource) =>
     describeResource(resource, current, now).map(({ ref, status, message }) => ({
       cluster: resource.cluster,
@@ -46,7 +44,7 @@ export function usesOf(resources: Consumer[], current: CurrentVersion | undefine
   return [...new Map(uses.map((use) => [JSON.stringify(use), use])).values()]
 }
 
-function describeResource(resource: Consumer, current: CurrentVersion | undefined, now: number): Row[] {
+function describeResource(resource: Consumer, current: CurrentVersion, now: number): Row[] {
   const { kind, name, state, target, incomplete, workloads = [] } = resource
   if (kind === 'VaultPushSecret') return [{ ref: `${kind}/${name}`, status: 'current', message: 'writes this secret' }]
 
@@ -70,19 +68,22 @@ function explainIncomplete(reason: string) {
 }
 
 /** Says whether the Secret itself has the current version. */
-function describeTarget(resource: Consumer, current: CurrentVersion | undefined): Conclusion {
+function describeTarget(resource: Consumer, current: CurrentVersion): Conclusion {
   const { kind, name, state, target, path_version: version } = resource
   if (!isSynced(resource)) return unknown(`${kind} ${name} fails with ${state}`)
-  if (!current) return { status: 'current', message: version ? `version ${version}` : 'the synced value' }
+
+  const has = version ? `version ${version}` : 'the synced value'
+  if (!current) return { status: 'current', message: has }
+  if (current === 'unknown') return unknown(`it has ${has}, but the current version cannot be read`)
   if (!version) return unknown('the report has no version of this secret')
   if (version !== current.version) return { status: 'behind', message: `version ${version}: ${target} does not have version ${current.version}` }
 
   // A secret that was deleted and written again repeats its version numbers.
   if (Date.parse(resource.reported) < Date.parse(current.written)) return unknown('not reported since the last change')
-  return { status: 'current', message: `version ${version}` }
+  return { status: 'current', message: has }
 }
 
-function describeWorkload(resource: Consumer, workload: ConsumerWorkload, current: CurrentVersion | undefined, now: number): Conclusion {
+function describeWorkload(resource: Consumer, workload: ConsumerWorkload, current: CurrentVersion, now: number): Conclusion {
   // A pod that is behind its Secret is behind, whatever the Secret has.
   const old = workload.version ? `version ${workload.version}` : 'an older version'
   const change = workload.since ? `the change ${describeDuration(now - Date.parse(workload.since))} ago` : 'the change'
