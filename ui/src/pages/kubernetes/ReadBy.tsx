@@ -3,10 +3,10 @@ import { now } from '../../api/clock'
 import { Badge, type Column, counted, Name, Note, Table } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { at, type Kv } from '../secrets/kv'
-import { type Consumers, consumersOf } from './consumers'
+import { type Consumers, type CurrentVersion, consumersOf } from './consumers'
 import { List } from './List'
 import { MissingReports } from './MissingReports'
-import { type CurrentVersion, hasManyClusters, type Use, usesOf } from './uses'
+import { hasManyClusters, type Use, usesOf } from './uses'
 
 const badges = { current: 'good', behind: 'bad', waiting: 'warn', unknown: undefined } as const
 

@@ -3,7 +3,6 @@ import { read, readIn } from '../../api/client'
 import { isForbidden, isMissing } from '../../api/errors'
 import { allows, type Capability } from '../../api/queries'
 import { at, type Kv } from '../secrets/kv'
-import type { CurrentVersion } from './uses'
 
 // What operators in Kubernetes report of the resources that use secrets here. The server's active node holds it in memory.
 
@@ -28,6 +27,9 @@ export function maySeeConsumers(granted: Record<string, Capability[]> | undefine
 }
 
 export const readConsumers = async (kv: Kv, secret: string, signal: AbortSignal) => (await read(`${path}/${at.data(kv, secret)}`, { signal })).data
+
+/** It is undefined in KV version 1, and unknown if the secret does not exist or its metadata cannot be read. */
+export type CurrentVersion = { version: string; written: string } | 'unknown' | undefined
 
 async function readCurrentVersion(kv: Kv, secret: string, signal: AbortSignal): Promise<CurrentVersion> {
   try {

@@ -1,9 +1,6 @@
 // Draws the same conclusions as vault kv uses. Both are tested with internal/cli/commands/kv/testdata/uses.json.
 import type { ConsumerWorkload } from '../../api/generated'
-import type { Consumer } from './consumers'
-
-/** It is undefined in KV version 1, and unknown if the secret does not exist or its metadata cannot be read. */
-export type CurrentVersion = { version: string; written: string } | 'unknown' | undefined
+import type { Consumer, CurrentVersion } from './consumers'
 
 /** Whether something has the secret's current version, or gets it before it next needs it. */
 interface Conclusion {
