@@ -122,9 +122,12 @@ func followLeakedKit(t *testing.T, g *guide) {
 	g.follow(t, "3. Save the data and the audit log", []expectation{{prints: []string{`^Success! Data deleted`}}})
 
 	const deletion = "4. Delete the old cluster"
-	g.does(t, "mv export.json complete.json; head -n -1 complete.json > export.json")
-	if out, err := g.terminal.Type(t.Context(), shellBlocks(t, g.path, deletion)[0].Text); err == nil || strings.Contains(out, "deleted") {
-		t.Fatalf("a truncated export did not stop the deletion: %v\n%s", err, out)
+	g.does(t, "mv export.json complete.json")
+	for _, spoil := range []string{"head -n -1 complete.json > export.json", "cp complete.json export.json; touch -d yesterday export.json"} {
+		g.does(t, spoil)
+		if out, err := g.terminal.Type(t.Context(), shellBlocks(t, g.path, deletion)[0].Text); err == nil || strings.Contains(out, "deleted") {
+			t.Fatalf("the deletion went on after %q: %v\n%s", spoil, err, out)
+		}
 	}
 	g.does(t, "mv complete.json export.json")
 	g.follow(t, deletion, []expectation{{prints: []string{`^pod "vault-2" deleted`}}})
