@@ -31,8 +31,8 @@ versions. It never prints a value, and sends none of the text to the server.
     $ kubectl logs deploy/web | {cmd} -
 
 It also finds values that are base64-encoded, URL-encoded, JSON-escaped, indented or in UTF-16, and the passwords
-inside connection strings and configuration files. It unpacks gzip and tar. It skips other compressed files, and
-the symbolic links and special files inside a directory.
+inside connection strings and configuration files. It unpacks gzip and tar files, but not compressed data inside a
+file. It skips other compressed files, and the symbolic links and special files inside a directory.
 
 The exit code is 1 for a finding, 0 for a complete search without one, and 2 for an incomplete search or any error.
 Secrets that you may not read, deleted versions and skipped values are counted, but leave the search complete.

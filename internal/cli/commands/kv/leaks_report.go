@@ -118,6 +118,9 @@ func (r leakReport) summary() string {
 	if !r.IsComplete {
 		outcome = append(outcome, "The search is incomplete.")
 	}
+	if len(outcome) == 0 && len(r.Counts.SkippedFiles) > 0 {
+		outcome = append(outcome, "The searched files have no leak, but others were skipped.")
+	}
 	if len(outcome) == 0 {
 		outcome = append(outcome, "No leaks found.")
 	}

@@ -352,7 +352,19 @@ func (t *treeTest) unpacksArchives() {
 	t.writeFile("dir/a.bz2", "BZh91AY&SY")
 	t.leaksIncomplete("dir/a.zip", "nothing was searched in dir/a.zip")
 	t.writeFile("dir/clean")
-	t.kv("leaks dir", 0, "Searched 1 file", "Skipped: 2 compressed files")
+	t.kv("leaks dir", 0, "but others were skipped. Searched 1 file", "Skipped: 2 compressed files")
+
+	var packed strings.Builder
+	w := tar.NewWriter(&packed)
+	t.must(w.WriteHeader(&tar.Header{Name: "link", Typeflag: tar.TypeSymlink, Linkname: leakedValue}))
+	t.must(w.WriteHeader(&tar.Header{Name: leakedValue, Typeflag: tar.TypeDir}))
+	t.must(w.Close())
+	t.writeFile("headers.tar", packed.String())
+	t.kv("leaks headers.tar", 1, "headers.tar!link:1", "<masked> (name)")
+
+	t.put(`{"db":"Sommerregen"}`, "v1/passwords")
+	t.writeFile("word", "Sommerregen")
+	t.leaks("word", "word:1  v1/passwords#db  current")
 }
 
 func (t *treeTest) gzip(text string) string {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -159,7 +160,7 @@ func (v *knownValues) readVersions(ctx context.Context, path cli.KVPath) (secret
 			return secret, err
 		}
 		if !path.V2 {
-			secret.versions = []secretVersion{{parts: partsOf(response)}}
+			secret.versions = []secretVersion{{parts: partsOf(secret.path, response)}}
 			return secret, nil
 		}
 
@@ -172,7 +173,7 @@ func (v *knownValues) readVersions(ctx context.Context, path cli.KVPath) (secret
 			return secret, errNotKVResponse
 		}
 
-		secret.versions = append(secret.versions, secretVersion{number, data == nil, partsOf(data)})
+		secret.versions = append(secret.versions, secretVersion{number, data == nil, partsOf(secret.path, data)})
 		if number <= 1 {
 			return secret, nil
 		}
@@ -180,9 +181,9 @@ func (v *knownValues) readVersions(ctx context.Context, path cli.KVPath) (secret
 	}
 }
 
-func partsOf(data map[string]any) (parts []keyedPart) {
+func partsOf(secret cli.KVPath, data map[string]any) (parts []keyedPart) {
 	for _, key := range cli.SortedKeys(data) {
-		for _, part := range credential.Split(key, data[key]) {
+		for _, part := range credential.Split(path.Base(secret.Key), map[string]any{key: data[key]}) {
 			parts = append(parts, keyedPart{key, part})
 		}
 	}

@@ -47,8 +47,17 @@ func privateLine(body string) string {
 		return body
 	}
 
-	line := min(base64.StdEncoding.EncodedLen(privateOffset(key))/width, len(encoded)/width-1)
-	return strings.Clone(encoded[line*width:][:width])
+	start := base64.StdEncoding.EncodedLen(privateOffset(key)) / width * width
+	if start+width <= len(encoded) {
+		return strings.Clone(encoded[start:][:width])
+	}
+
+	// The secret is in the last line, which is shorter. If little is left of it there, only the whole body is certain to have it.
+	whole := strings.Join(strings.Fields(body), "")
+	if len(whole)-start < width/2 {
+		return body
+	}
+	return strings.Clone(whole[start:])
 }
 
 // privateOffset returns a position in a key's secret bytes, or near enough to share a line with them.

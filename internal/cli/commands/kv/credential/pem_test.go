@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,6 +61,31 @@ func checkPrivateLine(t *testing.T, block *pem.Block, secret []byte) {
 		}
 		if !hasSecret {
 			t.Errorf("%s of %d bytes: the line has no secret bytes", block.Type, len(block.Bytes))
+		}
+	}
+}
+
+func TestPublicKeyIsNotALeak(t *testing.T) {
+	for _, curve := range []elliptic.Curve{elliptic.P256(), elliptic.P384(), elliptic.P521()} {
+		key := must(ecdsa.GenerateKey(curve, rand.Reader))
+		public := must(ssh.NewPublicKey(key.Public())).Marshal()
+		for length := range 40 {
+			// Wrap as OpenSSH does. Its 70 columns put the secret into the last line if the comment is short.
+			block := must(ssh.MarshalPrivateKey(key, strings.Repeat("c", length)))
+			text := "-----BEGIN " + block.Type + "-----\n"
+			for line := range slices.Chunk([]byte(base64.StdEncoding.EncodeToString(block.Bytes)), 70) {
+				text += string(line) + "\n"
+			}
+
+			got := secretsOf("key", text+"-----END "+block.Type+"-----")
+			if len(got) != 1 || len(got[0]) < 32 {
+				t.Fatalf("%s with a comment of %d bytes: the parts are %q", curve.Params().Name, length, got)
+			}
+			for shift := range 3 {
+				if strings.Contains(base64.StdEncoding.EncodeToString(public[shift:]), got[0]) {
+					t.Errorf("%s with a comment of %d bytes: the public key has the part", curve.Params().Name, length)
+				}
+			}
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"compress/gzip"
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -72,14 +74,18 @@ func (u *unpacker) unpackTar(at Location, archive *tar.Reader, layer int) error 
 		if err != nil {
 			return err
 		}
-		if header.Typeflag == tar.TypeDir {
-			continue
-		}
 
 		member := at
 		member.File += "!" + header.Name
 		if err := u.unpack(member, archive, layer+1); err != nil {
 			return err
+		}
+
+		attributes := strings.Join(append(slices.Collect(maps.Values(header.PAXRecords)), header.Linkname), " ")
+		if attributes != "" {
+			if err := u.visit(member, strings.NewReader(attributes), false); err != nil {
+				return err
+			}
 		}
 	}
 }
