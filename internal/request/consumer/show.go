@@ -109,6 +109,7 @@ type Query struct {
 	Namespace string // of the server, by id
 	// NamespacePath is that of Namespace. With it, Path also finds resources that spell the path from another namespace.
 	NamespacePath string
+	Descendants   bool   // whether those namespaces may be below Namespace
 	Path          string // that the resource uses, itself or with all that is below a folder
 	Prefix        string // of one of its paths
 	Search        string // a part of its cluster, kind, name, paths or workloads, in any case
@@ -148,7 +149,8 @@ func (r *Registry) Find(q Query) Answer {
 
 			shown := h.forPath(theirs.Path)
 			if key.namespace != q.Namespace {
-				shown.Paths = []string{q.Path} // the caller may not know the other namespace's paths
+				shown.Paths = []string{q.Path} // the caller may not know the other namespace's secrets
+				shown.Version = shown.PathVersion
 			}
 			out.Resources = append(out.Resources, shown)
 		}
@@ -170,6 +172,9 @@ func (q Query) relativeTo(namespace, namespacePath string) (_ Query, isInScope b
 		return q, true
 	}
 	if q.Path == "" || namespacePath == q.NamespacePath { // the same path with another ID was a deleted namespace's
+		return q, false
+	}
+	if isDescendant := len(namespacePath) > len(q.NamespacePath); isDescendant && !q.Descendants {
 		return q, false
 	}
 

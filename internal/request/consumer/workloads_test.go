@@ -80,7 +80,7 @@ func TestPathIsFoundFromAnyNamespace(t *testing.T) {
 	}
 	want(t, "in the namespace", strings.Join(got, ", "), "inside secret/data/db, prefixed secret/data/db")
 	want(t, "its whole list", r.Find(consumer.Query{Namespace: "t1", NamespacePath: "team/"}).Total, 1)
-	want(t, "by its prefix", names(r, consumer.Query{Path: "team/secret/data/db"}), "deleted inside prefixed")
+	want(t, "by its prefix", names(r, consumer.Query{Path: "team/secret/data/db", Descendants: true}), "deleted inside prefixed")
 	want(t, "the root's own secret", names(r, consumer.Query{Path: "secret/data/db"}), "root")
 }
 

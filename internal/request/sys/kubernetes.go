@@ -123,7 +123,12 @@ func (r consumerRoutes) consumersOf(ctx context.Context, c *call.Call, req *engi
 	if !maySeeConsumers(c, path) {
 		return nil, engine.ErrDenied
 	}
-	return r.queryResponse(req, consumer.Query{Namespace: c.Namespace, NamespacePath: c.Here.Path, Path: path})
+
+	// If the path leads into another namespace, that one's reports need the permission there.
+	_, rest := c.Tree.Resolve(strings.TrimSuffix(c.Here.Path, "/"), path)
+	inOwner := c.Prefix + strings.TrimSuffix(path, rest) + "sys/kubernetes/consumers/" + rest
+	q := consumer.Query{Namespace: c.Namespace, NamespacePath: c.Here.Path, Descendants: c.ACL.Follows(inOwner), Path: path}
+	return r.queryResponse(req, q)
 }
 
 // maySeeConsumers reports whether the caller may see who uses the secret at path. Read access is not enough: two tenants who
