@@ -109,11 +109,22 @@ func testAutoRestart(t *testing.T, w *world) {
 	// Pods that started on a Secret that is taken over have other data.
 	w.plain(t, namespace, "manual", map[string]string{"password": "manual"})
 	w.kubectl(t, workload("Deployment", namespace, "manual", "", strings.Replace(usesVariable, "db", "manual", 1)), "apply", "-f", "-")
-	w.apply(t, resource("VaultSecret", namespace, "manual", `{vaultAuthRef: auth, source: {kv: {path: secret/auto}},
-  target: {name: manual, overwrite: true}, restartPolicy: {auto: true}}`))
+	takeover := resource("VaultSecret", namespace, "manual", `{vaultAuthRef: auth, source: {kv: {path: secret/auto}},
+  target: {name: manual, overwrite: true, deletionPolicy: Retain}, restartPolicy: {auto: true}}`)
+	w.apply(t, takeover)
 	w.secretStatus(t, namespace, "manual", "Valid")
 	if w.restarts(t, namespace)["manual"] == "" {
 		t.Error("no restart after a takeover that changed the data")
+	}
+
+	// So have those of a Secret that outlived its resource.
+	w.remove(t, &v1beta1.VaultSecret{}, namespace, "manual")
+	w.edit(t, &appsv1.Deployment{}, namespace, "manual", `{"spec":{"template":{"metadata":{"annotations":null}}}}`)
+	w.vault.KV.Put("secret/auto", map[string]any{"password": canary + "2", "note": "c"})
+	w.apply(t, takeover)
+	w.secretStatus(t, namespace, "manual", "Valid", "holds version 4")
+	if w.restarts(t, namespace)["manual"] == "" {
+		t.Error("no restart after a new resource changed its predecessor's Secret")
 	}
 
 	w.apply(t, resource("VaultStaticSecret", namespace, "blind", `{vaultAuthRef: auth, mount: secret, type: kv-v2, path: auto,

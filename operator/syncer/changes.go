@@ -75,7 +75,7 @@ func (r *syncRun) dataMAC(data map[string][]byte) string {
 	if r.spec.NoMAC || data == nil {
 		return ""
 	}
-	return r.known.key.MAC(data)[:changeMACLength]
+	return r.known.key.MAC(data, r.lastingKeys(data)...)[:changeMACLength]
 }
 
 func (r *syncRun) canCompare(formerMAC, mac string) bool {
@@ -87,11 +87,9 @@ func (r *syncRun) hasNewData(content *Content, step target.Step, formerMAC, mac 
 	switch {
 	case content.Data == nil:
 		return false
-	case r.outcome.replaced != nil:
-		return true
 	case r.canCompare(formerMAC, mac):
 		return mac != formerMAC
-	case content.Version != r.resource.SyncStatus().SecretVersion:
+	case r.outcome.replaced != nil, content.Version != r.resource.SyncStatus().SecretVersion:
 		return true
 	}
 

@@ -39,7 +39,10 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
 
 	sameMACKey := !r.known.keyIsNew
-	if r.spec.restartsAutomatically() && r.outcome.tookOver { // its pods run on the data that was replaced
+
+	// A new resource's first data needs no restart, unless pods run on other data that it replaced.
+	isFirstData := r.outcome.tookOver || status.RestartedMAC == ""
+	if r.spec.restartsAutomatically() && isFirstData && r.outcome.replaced != nil {
 		recordRestarted(status, restart.Mark{MAC: r.watchedKeysDigest(r.outcome.replaced.Data)})
 		sameMACKey = true
 	}
@@ -107,14 +110,18 @@ func (r *syncRun) watchedKeysDigest(data map[string][]byte) string {
 	}
 	selection := strings.Join(slices.Sorted(slices.Values(keys)), "\n")
 
-	if len(keys) == 0 && len(r.spec.Transient) > 0 { // without a selection, all keys but the transient ones are watched
-		for _, key := range slices.Sorted(maps.Keys(data)) {
-			if !slices.Contains(r.spec.Transient, key) {
-				keys = append(keys, key)
-			}
-		}
+	if len(keys) == 0 {
+		keys = r.lastingKeys(data)
 	}
 
 	sum := sha256.Sum256([]byte(selection))
 	return hex.EncodeToString(sum[:4]) + ":" + r.known.key.MAC(data, keys...)
+}
+
+// lastingKeys returns the keys whose change is a change of the data. If there are none, a MAC covers all keys.
+func (r *syncRun) lastingKeys(data map[string][]byte) []string {
+	if len(r.spec.Transient) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Collect(maps.Keys(data)), func(key string) bool { return slices.Contains(r.spec.Transient, key) })
 }

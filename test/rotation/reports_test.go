@@ -130,6 +130,7 @@ func TestReports(t *testing.T) {
 	w.put(t, "db", "first")
 	w.put(t, "api", "first")
 	w.put(t, "other", "first")
+	w.put(t, "same", "first")
 	w.kubectl(t, vaultSecret("db", "source: {kv: {path: secret/shop/db}}")+
 		vaultSecret("both", "sources: [{kv: {path: secret/shop/db}}, {kv: {path: secret/shop/api}}]")+
 		vaultSecret("edited", "source: {kv: {path: secret/shop/other}}")+vaultSecret("deleted", "source: {kv: {path: secret/shop/other}}")+`---
@@ -139,6 +140,11 @@ metadata: {name: raw}
 spec:
   {vaultAuthRef: auth, mount: secret, type: kv-v2, path: shop/api, refreshAfter: 2s,
    destination: {name: raw, create: true, transformation: {includes: [^_raw$]}}}
+---
+apiVersion: secrets.hashicorp.com/v1beta1
+kind: VaultStaticSecret
+metadata: {name: static}
+spec: {vaultAuthRef: auth, mount: secret, type: kv-v2, path: shop/same, refreshAfter: 2s, destination: {name: static, create: true}}
 `, "apply", "-f", "-")
 
 	t.Log("a pod that started before reports were turned on")
@@ -147,6 +153,7 @@ spec:
 	w.startPod(t, "old", "db")
 	w.startPod(t, "mixed", "both")
 	w.startPod(t, "raw", "raw")
+	w.startPod(t, "static", "static")
 	w.startPod(t, "before-edit", "edited")
 	w.startPod(t, "before-deletion", "deleted")
 	check(t, w.Operator.Stop())
@@ -155,9 +162,11 @@ spec:
 
 	t.Log("a new version of one source, and a new version with the same data")
 	w.put(t, "api", "second")
+	w.put(t, "same", "first") // changes only the metadata in _raw
 	w.put(t, "db", "first")
 	w.expectUses(t, "db", "shop/Pod/mixed an older version: not restarted", "shop/Pod/old version 2")
 	w.expectUses(t, "api", "shop/Pod/mixed an older version", "shop/Pod/raw version 1: not restarted")
+	w.expectUses(t, "same", "shop/Pod/static version 2")
 
 	t.Log("a change while the operator is down")
 	w.Operator.Kill()
