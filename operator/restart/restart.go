@@ -67,8 +67,8 @@ func Wait(status *v1beta1.SyncStatus, policy *v1beta1.RestartPolicy, now time.Ti
 }
 
 // Begin notes in the status that a restart for data marked now begins. It returns the restart's time, and whether this
-// restart already began and missed a workload. A resumed restart keeps its time. A
-// new one is later than the last by a second at least, for a workload that gets the same time again does not restart.
+// restart already began and missed a workload. A resumed restart keeps its time. A new one is at least a second later
+// than the last, because a workload that gets the same time again does not restart.
 // Times are whole seconds, as a status holds them.
 func Begin(status *v1beta1.SyncStatus, mark Mark, now time.Time) (at time.Time, again bool) {
 	if Resumes(status, mark) {

@@ -37,7 +37,6 @@ func (r *syncRun) restartWorkloads(ctx context.Context, content *Content) error 
 		data = live.Data
 	}
 	mark := restart.Mark{MAC: r.watchedKeysDigest(data), Version: content.Version}
-
 	sameMACKey := !r.known.keyIsNew
 
 	// A new resource's first data needs no restart, unless pods run on other data that it replaced.

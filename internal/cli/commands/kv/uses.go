@@ -26,9 +26,9 @@ func usesCommand() *cli.Command {
 		Name: "uses", Synopsis: "List the Kubernetes workloads that use a secret", Activity: "Checking workloads",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Formatted,
 		Help: `
-Lists the workloads that get a secret through the Kubernetes operator, and the version that their pods have. The list
-comes from the operators' reports, which the server cannot verify. It omits pods that use the injector or the CSI
-driver, and applications that read the secret themselves. The token needs read on the secret's metadata.
+Lists the workloads that get a secret through the Kubernetes operator, and the version that their pods have.
+The list comes from the operators' reports, which the server cannot verify. It omits pods that use the injector or
+the CSI driver, and applications that read the secret themselves. The token needs read on the secret's metadata.
 
     $ {cmd} secret/apps/shop/db
     $ {program} kv patch secret/apps/shop/db password=- && {cmd} -wait secret/apps/shop/db`,

@@ -34,8 +34,9 @@ snapshot, an 'operator export' file, or the data directory of a stopped server. 
     $ {cmd} -identity=key.txt all.age
     $ gpg -d all.gpg | {cmd} -
 
-After a leak, import an export with -invalidate-tokens. No token of the old cluster then works, and nobody can forge one
-with the old cluster's keys. The old tokens stay listed, and keep their leases, until they expire or you revoke them.
+After a leak, import an export with -invalidate-tokens. No token of the old cluster then works, and nobody can
+forge one with the old cluster's keys. The old tokens stay listed, and keep their leases, until they expire or you
+revoke them.
 
 -namespace imports into an existing, empty namespace of a running cluster.
 
