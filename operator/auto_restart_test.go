@@ -54,7 +54,8 @@ func testAutoRestart(t *testing.T, w *world) {
 	}
 	manifests := workload("Deployment", namespace, "variable", "", usesVariable) +
 		workload("StatefulSet", namespace, "volume", "", usesNothing+", volumes: [{name: v, secret: {secretName: db}}]") +
-		workload("DaemonSet", namespace, "init", "", usesNothing+", initContainers: [{name: i, image: none, envFrom: [{secretRef: {name: db}}]}]") +
+		workload("DaemonSet", namespace, "init", "",
+			usesNothing+", initContainers: [{name: i, image: none, envFrom: [{secretRef: {name: db}}]}]") +
 		workload("Deployment", namespace, "pull", "", usesNothing+", imagePullSecrets: [{name: db}]") +
 		workload("Deployment", namespace, "unrelated", "", usesNothing) +
 		workload("Deployment", neighbour, "neighbour", "", usesVariable) +
@@ -81,7 +82,8 @@ func testAutoRestart(t *testing.T, w *world) {
 	w.vault.KV.Put("secret/auto", map[string]any{"password": canary + "2", "note": "b"})
 	w.secretStatus(t, namespace, "db", v1beta1.ReasonRestartFailed, "Deployment exclusive was not restarted", "set its strategy to Recreate")
 	first := w.restarts(t, namespace)
-	if got, want := slices.Sorted(maps.Keys(first)), strings.Fields("init listed no-surge shared variable volume"); !slices.Equal(got, want) {
+	want := strings.Fields("init listed no-surge shared variable volume")
+	if got := slices.Sorted(maps.Keys(first)); !slices.Equal(got, want) {
 		t.Errorf("restarted %v, want %v", got, want)
 	}
 

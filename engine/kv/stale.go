@@ -108,7 +108,8 @@ func ScanStale(ctx context.Context, req *engine.Request, q StaleQuery, visit fun
 	})
 }
 
-// CheckStale returns the status of one secret, which need not exist. It ignores q.Path and q.MayList, and asks q.MayRead only about the data.
+// CheckStale returns the status of one secret, which need not exist. It ignores q.Path and q.MayList,
+// and asks q.MayRead only about the data.
 func CheckStale(ctx context.Context, req *engine.Request, q StaleQuery, name string) (Status, error) {
 	_, dataPath := apiPaths(req.Mount, name)
 	return q.check(ctx, req, name, q.MayRead(dataPath))

@@ -83,6 +83,7 @@ func (i Issuer) replace() string {
 
 	return "vault read " + quote(mount+"issuer/"+i.ID) + "\n" +
 		"# Create a new CA and distribute it, as docs/guides/pki.md describes. Then:\n" +
-		"vault write " + quote(mount+"config/issuers") + " default=<NEW_ISSUER>  # also change each role whose issuer_ref names the old one\n" +
+		"vault write " + quote(mount+"config/issuers") + " default=<NEW_ISSUER>" +
+		"  # also change each role whose issuer_ref names the old one\n" +
 		"# If nothing needs the old issuer, remove issuing-certificates from its usage instead"
 }

@@ -41,7 +41,8 @@ func (f Facts) checkResources(c *Check) {
 	f.checkClocks(c)
 
 	c.Summary = "No lease revocation or password rotation is stuck, and no lease quota is full. " +
-		"No data disk, log disk or listener certificate is running out. CA files, and other namespaces' secrets and PKI issuers, are not checked."
+		"No data disk, log disk or listener certificate is running out. " +
+		"CA files, and other namespaces' secrets and PKI issuers, are not checked."
 	if len(f.Members) > 1 {
 		c.Summary += fmt.Sprintf(" Clocks are within about %s of the active node's.", timing.Describe(MaxSkew))
 	}

@@ -57,7 +57,8 @@ spec:
 		})
 	}
 
-	if got, want := w.kubectl(t, "", "get", "deployment/web", "-o", "jsonpath={.metadata.generation}"), 1+2*rotations; got != fmt.Sprint(want) {
+	got := w.kubectl(t, "", "get", "deployment/web", "-o", "jsonpath={.metadata.generation}")
+	if want := 1 + 2*rotations; got != fmt.Sprint(want) {
 		t.Errorf("the Deployment has generation %s, want %d", got, want)
 	}
 	process.Kill()

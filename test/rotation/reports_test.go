@@ -133,7 +133,8 @@ func TestReports(t *testing.T) {
 	w.put(t, "same", "first")
 	w.kubectl(t, vaultSecret("db", "source: {kv: {path: secret/shop/db}}")+
 		vaultSecret("both", "sources: [{kv: {path: secret/shop/db}}, {kv: {path: secret/shop/api}}]")+
-		vaultSecret("edited", "source: {kv: {path: secret/shop/other}}")+vaultSecret("deleted", "source: {kv: {path: secret/shop/other}}")+`---
+		vaultSecret("edited", "source: {kv: {path: secret/shop/other}}")+
+		vaultSecret("deleted", "source: {kv: {path: secret/shop/other}}")+`---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultStaticSecret
 metadata: {name: raw}

@@ -268,7 +268,8 @@ func (r *Registry) put(of *reporter, in *instance, e Entry, report Report, now t
 	if len(e.Paths) == 0 {
 		return
 	}
-	resource := &Resource{Cluster: report.Cluster, Entry: e, Reporter: report.Name, Reported: now, Authenticated: report.KubernetesNamespace != ""}
+	resource := &Resource{Cluster: report.Cluster, Entry: e, Reporter: report.Name, Reported: now}
+	resource.Authenticated = report.KubernetesNamespace != ""
 	cost := resource.cost()
 	if of.bytes+cost > r.limits.Reporter || !r.hasRoom(of, cost) {
 		out.NoRoom++

@@ -92,7 +92,10 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 
-	q := kv.StaleQuery{Path: path, Now: time.Now(), UnreadDays: unreadDays, ExpiresWithin: defaultExpiresWithin, ExpiryNotice: defaultExpiryNotice}
+	q := kv.StaleQuery{
+		Path: path, Now: time.Now(), UnreadDays: unreadDays,
+		ExpiresWithin: defaultExpiresWithin, ExpiryNotice: defaultExpiryNotice,
+	}
 	if req.Data.Has("expires_within") {
 		q.ExpiresWithin = req.Data.Duration("expires_within")
 		q.ExpiryNotice = q.ExpiresWithin

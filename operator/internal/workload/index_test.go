@@ -152,7 +152,8 @@ func TestFind(t *testing.T) {
 		{"its container restarted", rotated, objects{web, newPod(variable, 150, startedAt(250))}, "Deployment/web current"},
 		{"but not its init container", rotated, objects{web, newPod(variable, 150, startedAt(250), initializedAt(151))},
 			"Deployment/web behind 3 since 200"},
-		{"its node's clock is ahead", rotated, objects{web, newPod(variable, 150, onNodeWithClock(3600))}, "Deployment/web behind 3 since 200"},
+		{"its node's clock is ahead", rotated, objects{web, newPod(variable, 150, onNodeWithClock(3600))},
+			"Deployment/web behind 3 since 200"},
 		{"its node's clock is behind", rotated, objects{web, newPod(variable, 250, onNodeWithClock(-3600))}, "Deployment/web current"},
 
 		{"rolling", rotated, objects{rolling, newPod(variable, 150), newPod(variable, 250)}, "Deployment/web restarting 3 since 200"},

@@ -98,7 +98,8 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.BoolVar(&m.casRequired, "cas-required", false, "Reject writes that do not pass -cas.")
 	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
 	f.Var(&m.rotateAfter, "rotate-after", "Rotation interval, such as 90d. The secret is reported as due for rotation when its current version reaches this age. 0 clears the setting.")
-	f.StringVar(&m.expiresAt, "expires-at", "", "Expiry `date` or RFC 3339 time. The secret is reported as stale from a week before it. An expired secret can still be read. An empty value clears the setting.")
+	f.StringVar(&m.expiresAt, "expires-at", "", "Expiry `date` or RFC 3339 time. The secret is reported as stale from a week before it. "+
+		"An expired secret can still be read. An empty value clears the setting.")
 	f.Var(&m.custom.Set, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
 }
 

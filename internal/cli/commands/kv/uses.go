@@ -166,7 +166,8 @@ func reportTimeout(c *cli.Call, report *usesReport, target cli.KVPath, timeout t
 	for _, u := range pending {
 		names = append(names, u.fullName())
 		if u.Status == statusBehind {
-			failure.Advice = "Restart the workloads that are behind. With restartPolicy.auto, the operator does so when a watched key changes."
+			failure.Advice = "Restart the workloads that are behind. " +
+				"With restartPolicy.auto, the operator does so when a watched key changes."
 		}
 	}
 	failure.Err = cli.Responsef("After %s, these are not known to have version %s of %s: %s",

@@ -150,7 +150,8 @@ type fileOptions struct {
 func (o *fileOptions) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&o.identity, "identity", "", "`File` with the age private key that decrypts an export.")
 	f.StringVar(&o.sealConfig, "seal-config", "", "The old server's configuration `file`, with the seal stanza that decrypts the data.")
-	f.BoolVar(&o.invalidateTokens, "invalidate-tokens", false, "Replace the token keys of an export, so that every client must log in again.")
+	f.BoolVar(&o.invalidateTokens, "invalidate-tokens", false,
+		"Replace the token keys of an export, so that every client must log in again.")
 }
 
 // importFromFile imports the snapshot, data directory or export that the argument names.
