@@ -3,6 +3,8 @@ package syncer
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/consumers"
 	"github.com/strongroom/strongroom/operator/target"
+	"github.com/strongroom/strongroom/operator/transform"
 )
 
 const (
@@ -70,12 +73,36 @@ func (r *syncRun) addForeignData(changes []v1beta1.DataChange) []v1beta1.DataCha
 	return append(changes, foreign)
 }
 
-// dataMAC returns "" if there is no data, or the status must not depend on it.
+// dataMAC returns "" if there is no data, or the status must not depend on it. It ignores what changes without a new value.
 func (r *syncRun) dataMAC(data map[string][]byte) string {
 	if r.spec.NoMAC || data == nil {
 		return ""
 	}
-	return r.known.key.MAC(data, r.lastingKeys(data)...)[:changeMACLength]
+
+	values := maps.Clone(data)
+	for _, key := range r.spec.Transient {
+		delete(values, key)
+	}
+	if raw, ok := data[transform.RawKey]; ok { // it also has the values that a filter omits
+		values[transform.RawKey] = withoutMetadata(raw)
+	}
+	return r.known.key.MAC(values)[:changeMACLength]
+}
+
+// withoutMetadata returns a server's response without a KV secret's metadata and a static role's TTL.
+func withoutMetadata(response []byte) []byte {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(response, &fields); err != nil {
+		return response
+	}
+	delete(fields, "metadata")
+	delete(fields, "ttl")
+
+	encoded, err := json.Marshal(fields)
+	if err != nil {
+		return response
+	}
+	return encoded
 }
 
 func (r *syncRun) canCompare(formerMAC, mac string) bool {
@@ -87,9 +114,11 @@ func (r *syncRun) hasNewData(content *Content, step target.Step, formerMAC, mac 
 	switch {
 	case content.Data == nil:
 		return false
+	case r.outcome.replaced != nil:
+		return mac == "" || mac != r.dataMAC(r.outcome.replaced.Data)
 	case r.canCompare(formerMAC, mac):
 		return mac != formerMAC
-	case r.outcome.replaced != nil, content.Version != r.resource.SyncStatus().SecretVersion:
+	case content.Version != r.resource.SyncStatus().SecretVersion:
 		return true
 	}
 

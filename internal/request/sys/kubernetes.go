@@ -127,7 +127,8 @@ func (r consumerRoutes) consumersOf(ctx context.Context, c *call.Call, req *engi
 	// If the path leads into another namespace, that one's reports need the permission there.
 	_, rest := c.Tree.Resolve(strings.TrimSuffix(c.Here.Path, "/"), path)
 	inOwner := c.Prefix + strings.TrimSuffix(path, rest) + "sys/kubernetes/consumers/" + rest
-	q := consumer.Query{Namespace: c.Namespace, NamespacePath: c.Here.Path, Descendants: c.ACL.Follows(inOwner), Path: path}
+	q := consumer.Query{Namespace: c.Namespace, NamespacePath: c.Here.Path, Path: path}
+	q.Descendants = rest != path && c.ACL.Follows(inOwner)
 	return r.queryResponse(req, q)
 }
 

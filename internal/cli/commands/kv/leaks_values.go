@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -182,8 +181,13 @@ func (v *knownValues) readVersions(ctx context.Context, path cli.KVPath) (secret
 }
 
 func partsOf(secret cli.KVPath, data map[string]any) (parts []keyedPart) {
+	suffix := ""
+	if strings.HasSuffix(strings.ToLower(secret.Key), "passwords") { // its keys name systems or users
+		suffix = "_password"
+	}
+
 	for _, key := range cli.SortedKeys(data) {
-		for _, part := range credential.Split(path.Base(secret.Key), map[string]any{key: data[key]}) {
+		for _, part := range credential.Split(key+suffix, data[key]) {
 			parts = append(parts, keyedPart{key, part})
 		}
 	}
