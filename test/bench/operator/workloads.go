@@ -20,9 +20,6 @@ func (b *bench) compareReports(ctx context.Context) error {
 	if err := each(ctx, b.workloads, 8, b.createDeployment); err != nil {
 		return err
 	}
-	if err := b.await(ctx, "pods", b.workloads, b.countPods); err != nil {
-		return err
-	}
 
 	without, err := b.restartAndMeasure(ctx, false)
 	if err != nil {
@@ -38,7 +35,7 @@ func (b *bench) compareReports(ctx context.Context) error {
 	return nil
 }
 
-// createDeployment gives each pod 2 KB of variables, as a Helm chart would.
+// createDeployment also creates the pod, because this control plane has no controller for it. Each has 2 KB of variables.
 func (b *bench) createDeployment(ctx context.Context, i int) error {
 	container := corev1.Container{
 		Name:    "app",
@@ -50,17 +47,24 @@ func (b *bench) createDeployment(ctx context.Context, i int) error {
 		container.Env = append(container.Env, corev1.EnvVar{Name: fmt.Sprint("SETTING_", n), Value: strings.Repeat("x", 60)})
 	}
 
-	name := fmt.Sprint("workload-", i)
+	name, namespace := fmt.Sprint("workload-", i), b.namespace(i%b.secrets)
 	labels := map[string]string{"app": name}
-	return b.stage.Kube.Create(ctx, &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: b.namespace(i % b.secrets), Name: name},
+	spec := corev1.PodSpec{Containers: []corev1.Container{container}}
+	deployment := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
-			Template: corev1.PodTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: labels},
-				Spec:       corev1.PodSpec{Containers: []corev1.Container{container}},
-			},
+			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: spec},
 		},
+	}
+	if err := b.stage.Kube.Create(ctx, deployment); err != nil {
+		return err
+	}
+
+	owner := metav1.NewControllerRef(deployment, appsv1.SchemeGroupVersion.WithKind("Deployment"))
+	return b.stage.Kube.Create(ctx, &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: labels, OwnerReferences: []metav1.OwnerReference{*owner}},
+		Spec:       spec,
 	})
 }
 
@@ -85,7 +89,7 @@ func (b *bench) restartAndMeasure(ctx context.Context, reports bool) (int, error
 		return 0, err
 	}
 	if reports {
-		if err := b.await(ctx, "reported workloads", b.workloads, b.countReported); err != nil {
+		if err := b.awaitReports(ctx); err != nil {
 			return 0, err
 		}
 	}
@@ -94,25 +98,17 @@ func (b *bench) restartAndMeasure(ctx context.Context, reports bool) (int, error
 	return peak, err
 }
 
-func (b *bench) await(ctx context.Context, what string, want int, count func(context.Context) (int, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Minute)
+func (b *bench) awaitReports(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 
 	return poll.Wait(ctx, func(ctx context.Context) error {
-		if err := sleep(ctx, 5*time.Second); err != nil {
-			return err
-		}
-		n, err := count(ctx)
-		if err == nil && n < want {
-			return fmt.Errorf("%d of %d %s", n, want, what)
+		n, err := b.countReported(ctx)
+		if err == nil && n != b.workloads {
+			return fmt.Errorf("%d of %d workloads are reported", n, b.workloads)
 		}
 		return err
 	})
-}
-
-func (b *bench) countPods(ctx context.Context) (int, error) {
-	names, err := b.stage.Kubectl(ctx, "", "get", "pods", "--all-namespaces", "--output=name")
-	return strings.Count(names, "\n"), err
 }
 
 func (b *bench) countReported(ctx context.Context) (int, error) {
