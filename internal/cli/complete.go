@@ -93,7 +93,7 @@ func (c *Command) candidates(ctx context.Context, sys IO, path, before []string,
 		return contextNames(sys)
 	case command == "policy write" && len(before) > 0 && !strings.HasPrefix(before[len(before)-1], "-"):
 		return nil // the shell completes the file name
-	case command == "kv leaks" && (len(before) == 0 || before[len(before)-1] != "-path"):
+	case command == "kv leaks" && !endsWith(before, "-path"):
 		return nil // likewise
 	}
 	ctx, cancel := context.WithTimeout(ctx, completePatience)
@@ -345,3 +345,5 @@ func fishCompletion(home, script, program string, install bool) (changed bool, e
 func DebugTargets() []string {
 	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
 }
+
+func endsWith(words []string, word string) bool { return len(words) > 0 && words[len(words)-1] == word }

@@ -73,7 +73,7 @@ func (r *syncRun) addForeignData(changes []v1beta1.DataChange) []v1beta1.DataCha
 	return append(changes, foreign)
 }
 
-// dataMAC returns "" if there is no data, or the status must not depend on it. It ignores what changes without a new value.
+// dataMAC returns "" if data is nil, or hmacSecretData is false. It ignores metadata and TTLs.
 func (r *syncRun) dataMAC(data map[string][]byte) string {
 	if r.spec.NoMAC || data == nil {
 		return ""

@@ -1,5 +1,5 @@
 // Package rotation_test follows a secret to its workloads, with a real control plane, server, operator and CLI.
-// There is no kubelet, so the tests write the pods' status. TestRotation in test/integration/e2e has real pods.
+// The tests run no kubelet, and write the pods' status. TestRotation in test/integration/e2e has real pods.
 package rotation_test
 
 import (

@@ -15,7 +15,7 @@ const (
 	maxShownUsers  = 3
 )
 
-// addUsers names the workloads that may have each finding's value. That is only a hint, so a server that does not say is no error.
+// addUsers names the workloads that may have each finding's value. They are only a hint, so it ignores a failed lookup.
 func (s *leakSearch) addUsers(ctx context.Context, k *kvClient, findings []leakFinding) {
 	usesBySecret := map[cli.KVPath][]use{}
 	for i := range findings {

@@ -100,7 +100,8 @@ func waitForUses(ctx context.Context, c *cli.Call, k *kvClient, target cli.KVPat
 
 		// A failover must not end the wait, but a wrong address or token must.
 		lastErr = err
-		if err != nil && (report == nil || cli.IsStatus(err, http.StatusForbidden)) {
+		isPermanent := report == nil || cli.IsStatus(err, http.StatusForbidden)
+		if err != nil && isPermanent {
 			return err
 		}
 		if err != nil {

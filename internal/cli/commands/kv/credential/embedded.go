@@ -74,7 +74,7 @@ func assignedSecrets(line string, isDocument bool) []string {
 	return secrets
 }
 
-// assignedValue returns the value at the start of rest. What precedes its name shows the syntax, and so where the value ends.
+// assignedValue returns the value at the start of rest. The text before its name determines the delimiter.
 func assignedValue(before, rest string, isDocument bool) string {
 	upTo := func(text, separator string) string {
 		value, _, _ := strings.Cut(text, separator)
