@@ -19,25 +19,13 @@ func putCommand() *cli.Command {
 	return &cli.Command{
 		Name: "put", Synopsis: "Store a secret",
 		Usage: "[options] KEY [DATA]", Min: 1, Max: -1, Output: cli.Fielded,
-		Help: `
-Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
-key=value. "key=@file" reads the value from a file, and "key=-" reads it from stdin. Such a value is stored byte
-for byte. If it is not UTF-8, encode it as base64 first.
-
-"@file" and "-" read a whole JSON object or .env file. A .env file has NAME=value lines, and no variable in it is
-expanded. Single quotes keep a value exactly. Double quotes allow escapes, such as \n.
-
-    $ {cmd} -mount=secret app username=ada password=s3cret
-    $ {cmd} -mount=secret app @app.json
-    $ {cmd} -mount=secret app @.env
-
-On a terminal, "key=-" prompts without echo, and Enter is not stored. If you paste several lines, finish with
-Ctrl-D. They keep all their newlines. To type several lines, pass -non-interactive, which reads stdin until Ctrl-D.`,
+		Help: putHelp,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var mount string
 			var cas int
 			cli.MountFlag(f, &mount)
 			casFlag(f, &cas)
+			declareDataFlags(f)
 			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				data, err := kvData(c)
 				if err != nil {
@@ -65,14 +53,6 @@ Ctrl-D. They keep all their newlines. To type several lines, pass -non-interacti
 func casFlag(f *flag.FlagSet, cas *int) {
 	f.IntVar(cas, "cas", -1, "Write only if the secret's current version is this number. With 0, write only if the secret does not exist. "+
 		"This check stops clients from overwriting each other's changes. KV version 2 only.")
-}
-
-// kvData is the data after the key.
-func kvData(c *cli.Call) (map[string]any, error) {
-	if len(c.Args) < 2 {
-		return nil, cli.Usagef("No data to store: add key=value, key=@file or @file.json after the path")
-	}
-	return cli.SecretData(c)
 }
 
 // versioned is the body of a write to a version 2 engine. A negative cas is none.
@@ -110,6 +90,7 @@ Pass data as for "kv put". KV version 2 only.
 			var p kvPatch
 			cli.MountFlag(f, &mount)
 			casFlag(f, &p.cas)
+			declareDataFlags(f)
 			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret, applies the change and writes the whole secret back. "+
 				"By default, the command tries \"patch\" first, and uses \"rw\" if the server does not allow the patch.")
 			f.Var(&p.remove, "remove-data", "`Key` to remove from the secret. May be given more than once.")

@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -19,8 +20,12 @@ type fileVariable struct {
 	location string // file, line and name, for errors
 }
 
+func declareEnvFileFlags(f *flag.FlagSet, files *cli.Values) {
+	f.Var(files, "env-file", "`File` with lines of the form NAME=VALUE or NAME=vault:PATH#FIELD. May be repeated.")
+}
+
 // parseEnvFiles returns the last assignment of each name.
-func parseEnvFiles(sys cli.IO, files []string) (map[string]fileVariable, error) {
+func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error) {
 	variables := map[string]fileVariable{}
 	for _, file := range files {
 		entries, warnings, err := loadEnvFile(file)
@@ -28,7 +33,7 @@ func parseEnvFiles(sys cli.IO, files []string) (map[string]fileVariable, error) 
 			return nil, cli.Usagef("Error reading -env-file %q: %w", file, err)
 		}
 		if len(entries) == 0 {
-			sys.Warn(fmt.Sprintf("WARNING! %q sets no variables.", file)) // a failed export leaves an empty file
+			c.Warn(fmt.Sprintf("WARNING! %q sets no variables.", file)) // a failed export leaves an empty file
 		}
 
 		isReference := map[int]bool{} // by line
@@ -46,7 +51,7 @@ func parseEnvFiles(sys cli.IO, files []string) (map[string]fileVariable, error) 
 		for _, warning := range warnings {
 			isAboutFieldSeparator := isReference[warning.Line] && warning.Problem == dotenv.HashKept
 			if !isAboutFieldSeparator {
-				sys.Warn(fmt.Sprintf("WARNING! %q: %s", file, warning))
+				c.Warn(fmt.Sprintf("WARNING! %q: %s", file, warning))
 			}
 		}
 	}

@@ -76,7 +76,7 @@ after it exits. Output that could be the start of a secret waits for the next by
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var envFlags, envFiles cli.Values
 			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
-			f.Var(&envFiles, "env-file", "`File` with lines of the form NAME=VALUE or NAME=vault:PATH#FIELD. May be repeated.")
+			declareEnvFileFlags(f, &envFiles)
 			masked := f.Bool("mask", false, "Replace secrets in the program's stdout and stderr.")
 
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
@@ -121,7 +121,7 @@ type runner struct {
 }
 
 func (r *runner) collectVariables(ctx context.Context, envFlags, envFiles []string) error {
-	fileVariables, err := parseEnvFiles(r.IO, envFiles)
+	fileVariables, err := parseEnvFiles(r.Call, envFiles)
 	if err != nil {
 		return err
 	}
