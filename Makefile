@@ -226,7 +226,7 @@ compare-capabilities:
 	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'
 
 compare-developer:
-	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree)$$' ./test/compat/compare ./internal/cli/commands/kv
+	@$(WITH_VAULT) VAULT="$$vault" go test -count=1 -run '^Test(DeveloperCommands|KVTree|Everyday)$$' ./test/compat/compare ./internal/cli/commands/kv
 
 compare-agent:
 	@$(WITH_VAULT) go test -C test/compat/compare/agent -timeout 30m

@@ -7,29 +7,6 @@ import (
 	"strings"
 )
 
-// WithNextCommand adds to err a command for the user to run, on the same server and in the same namespace.
-// It leaves out -header and -mfa, which hold secrets.
-func WithNextCommand(c *Call, err error, advice, command, path string, flags ...string) error {
-	words := []string{c.Words[0], command}
-	if c.Advice.Context != "" {
-		words = append(words, "-context="+c.Advice.Context)
-	}
-	words = append(words, flags...)
-	for _, name := range serverFlags() {
-		if c.Given(name) {
-			words = append(words, "-"+name+"="+ShellWord(c.Flags.Lookup(name).Value.String()))
-		}
-	}
-	if strings.HasPrefix(path, "-") {
-		words = append(words, "--")
-	}
-
-	e := Explain(err)
-	e.Advice = advice
-	e.Next = strings.Join(append(words, ShellWord(exactSpelling(path))), " ")
-	return e
-}
-
 // AdviseOnDenial adds the next step to the error of a request that was denied.
 func AdviseOnDenial(c *Call, err error) error {
 	e := Explain(err)

@@ -32,7 +32,7 @@ func (c *Call) resolvePathArguments(ctx context.Context) {
 		}
 		c.Args[0] = c.ResolveSecretPath(ctx, c.Args[0])
 	case "kv get", "kv put", "kv patch", "kv rollback", "kv undelete", "kv metadata get", "kv metadata put", "kv metadata patch",
-		"kv uses", "policy explain", "policy who":
+		"kv history", "kv uses", "policy explain", "policy who":
 		c.resolveMountFlag(ctx)
 		c.Args[0] = c.ResolveSecretPath(ctx, c.Args[0])
 	case "token capabilities":

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -46,7 +47,8 @@ func (e unknownOutcomeError) Error() string {
 type kvClient struct {
 	logical *api.Logical
 	status  *cli.StatusLine
-	turn    sync.RWMutex // see retryRateLimited
+	turn    sync.RWMutex              // see retryRateLimited
+	date    atomic.Pointer[time.Time] // of the last response
 }
 
 // kvWriteKey marks the context of a request that must not be sent twice.
@@ -99,6 +101,9 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 	if resp.Header.Get("X-Cache") == "HIT" {
 		return nil, errCachedResponse
 	}
+	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+		k.date.Store(&date)
+	}
 
 	var body struct {
 		Data             map[string]any
@@ -117,6 +122,14 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 		return nil, nil
 	}
 	return nil, errNotKVResponse
+}
+
+// serverTime returns the time of the last response by the server's clock, rounded up. The local clock may be wrong.
+func (k *kvClient) serverTime() time.Time {
+	if date := k.date.Load(); date != nil {
+		return date.Add(time.Second)
+	}
+	return time.Now()
 }
 
 // kvSecret is the current version of a secret. KV version 1 has only data.

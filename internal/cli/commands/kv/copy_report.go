@@ -106,8 +106,11 @@ func (r *copyReport) summary() string {
 	case r.run.dryRun:
 		return "Dry run, nothing was changed: " + text
 	case r.run.source.V2 && r.counts[copyMoved] > 0:
-		return text + "\nEach moved source is still listed, with its metadata and old versions. " +
-			`To destroy it, run "` + r.run.call.Words[0] + ` kv metadata delete".`
+		command := r.run.call.Words[0] + " kv metadata delete"
+		if r.run.recursive {
+			command += " -recursive"
+		}
+		return text + "\nEach moved source is still listed, with its metadata and old versions. " + `To destroy it, run "` + command + `".`
 	case r.run.source.V2 && r.counts[copyCopied] > 0:
 		return text + "\nOld versions were not copied."
 	}

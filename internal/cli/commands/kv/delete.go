@@ -19,36 +19,61 @@ func deleteCommand() *cli.Command {
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Fielded,
 		Help: `
 Deletes a secret. In KV version 2, the command deletes the current version, or the versions in -versions.
-"{program} kv undelete" restores deleted versions.
+"{program} kv undelete" restores deleted versions, and "{program} kv metadata delete" erases all of them.
+In KV version 1, a deletion is permanent.
 
-    $ {cmd} -mount=secret -versions=3,4 app`,
+    $ {cmd} -mount=secret -versions=3,4 app
+    $ {cmd} -recursive secret/old/`,
 		Setup: func(f *flag.FlagSet) cli.Action {
-			var mount string
 			var texts cli.List
-			cli.MountFlag(f, &mount)
 			versionsFlag(f, &texts, "Versions to delete. KV version 2 only.")
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
+			folder := &folderDeletion{section: "data"}
+			return folder.action(f, func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				numbers, err := versions(texts)
 				if err != nil {
 					return err
 				}
-				path := target.APIPath("data")
-				var secret *api.Secret
 				if len(numbers) > 0 {
-					if err := target.RequireV2("Deleting versions"); err != nil {
-						return err
-					}
-					secret, err = client.Logical().WriteWithContext(ctx, target.APIPath("delete"), map[string]any{"versions": numbers})
-				} else {
-					secret, err = client.Logical().DeleteWithContext(ctx, path)
+					return deleteVersions(ctx, c, client, target, numbers)
 				}
-				if err != nil {
-					return cli.APIError("Error deleting "+c.ErrName(path), err)
-				}
-				return cli.PrintDeleted(c, secret, path)
-			}).on(&mount)
+				return deleteCurrent(ctx, c, client, target)
+			})
 		},
 	}
+}
+
+func deleteCurrent(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
+	if err := refuseFolder(ctx, c, client, target, "kv delete"); err != nil {
+		return err
+	}
+
+	path := target.APIPath("data")
+	summary := newWriteSummary(ctx, c, client, target)
+	secret, err := client.Logical().DeleteWithContext(ctx, path)
+	if err != nil {
+		return cli.APIError("Error deleting "+c.ErrName(path), err)
+	}
+
+	defer summary.printDeleted(ctx)
+	return cli.PrintDeleted(c, secret, path)
+}
+
+func deleteVersions(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath, numbers []int) error {
+	if err := target.RequireV2("Deleting versions"); err != nil {
+		return err
+	}
+	if err := refuseFolder(ctx, c, client, target, ""); err != nil {
+		return err
+	}
+
+	path := target.APIPath("data")
+	secret, err := client.Logical().WriteWithContext(ctx, target.APIPath("delete"), map[string]any{"versions": numbers})
+	if err != nil {
+		return cli.APIError("Error deleting "+c.ErrName(path), err)
+	}
+
+	defer newWriteSummary(ctx, c, client, target).printStates(ctx, numbers)
+	return cli.PrintDeleted(c, secret, path)
 }
 
 func undeleteCommand() *cli.Command {
@@ -86,11 +111,17 @@ func versionsCommand(name, synopsis, what, usage, help string) *cli.Command {
 				if err := target.RequireV2(what); err != nil {
 					return err
 				}
+				if err := refuseFolder(ctx, c, client, target, ""); err != nil {
+					return err
+				}
+
 				path := target.APIPath(name)
 				secret, err := client.Logical().WriteWithContext(ctx, path, map[string]any{"versions": numbers})
 				if err != nil {
 					return cli.APIError("Error writing data to "+c.ErrName(path), err)
 				}
+
+				defer newWriteSummary(ctx, c, client, target).printStates(ctx, numbers)
 				return cli.PrintWritten(c, secret, path)
 			}).on(&mount)
 		},

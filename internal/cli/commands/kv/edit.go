@@ -76,6 +76,9 @@ func newEdit(ctx context.Context, c *cli.Call, client *api.Client, mount string)
 	if target.Key == "" || strings.HasSuffix(c.Args[0], "/") {
 		return nil, cli.Usagef("%s is a folder: name a secret in it.", target)
 	}
+	if target, err = confirmNewPath(ctx, c, client, target); err != nil {
+		return nil, err
+	}
 
 	base, err := kv.read(ctx, target)
 	if err != nil {
@@ -159,9 +162,12 @@ func (e *kvEdit) editAndStore(ctx context.Context) (done bool, err error) {
 			return true, nil
 		}
 
+		summary := newWriteSummary(ctx, e.call, e.client, e.target)
 		written, err := e.storeWithRetries(ctx, data)
 		if err == nil {
-			return true, printWritten(e.call, written, e.target.APIPath("data"))
+			err := printWritten(e.call, written, e.target.APIPath("data"))
+			summary.printWritten(ctx, written)
+			return true, err
 		}
 		if !needsEditing(err) {
 			return false, err

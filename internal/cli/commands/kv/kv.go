@@ -23,8 +23,8 @@ secret's path within the mount. Alternatively, pass one path that starts with th
     $ {program} kv get secret/app`,
 		Sub: []*cli.Command{
 			copyCommand(), deleteCommand(), destroyCommand(), diffCommand(), editCommand(),
-			enableVersioningCommand(), getCommand(), leaksCommand(), listCommand(), metadataGroup(), moveCommand(),
-			patchCommand(), putCommand(), rollbackCommand(), staleCommand(), undeleteCommand(), usesCommand(),
+			enableVersioningCommand(), getCommand(), historyCommand(), leaksCommand(), listCommand(), metadataGroup(), moveCommand(),
+			patchCommand(), putCommand(), rollbackCommand(), searchCommand(), staleCommand(), undeleteCommand(), usesCommand(),
 		},
 	}
 }

@@ -66,7 +66,7 @@ func newKnownValues(kv *kvClient, filter valueFilter) *knownValues {
 
 // load reads all versions of the secrets below paths. Without paths, it reads all that the caller can.
 func (v *knownValues) load(ctx context.Context, paths []string, namespace string) error {
-	scope := newLeakScope(v.kv)
+	scope := newScope(v.kv)
 	if len(paths) == 0 {
 		if err := scope.addReadable(ctx, namespace); err != nil {
 			return err

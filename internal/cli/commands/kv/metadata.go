@@ -161,6 +161,12 @@ func metadataSetup(patch bool) func(*flag.FlagSet) cli.Action {
 			if err := target.RequireV2("Metadata"); err != nil {
 				return err
 			}
+			if cli.HasFinalSlash(c.Args[0]) { // the settings would go to a new secret, and not to those in the folder
+				if err := refuseFolder(ctx, c, client, target, ""); err != nil {
+					return err
+				}
+			}
+
 			path := target.APIPath("metadata")
 			write := client.Logical().WriteWithContext
 			if patch {
@@ -179,21 +185,33 @@ func metadataDeleteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "delete", Synopsis: "Erase a secret with its whole history",
 		Usage: "[options] KEY", Min: 1, Max: 1, Output: cli.Plain,
-		Help: "Erases all versions, settings and custom metadata of a secret. This cannot be undone.",
+		Help: `
+Erases all versions, settings and custom metadata of a secret. This cannot be undone.
+
+    $ {cmd} secret/app
+    $ {cmd} -recursive secret/old/`,
 		Setup: func(f *flag.FlagSet) cli.Action {
-			var mount string
-			cli.MountFlag(f, &mount)
-			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
-				if err := target.RequireV2("Metadata"); err != nil {
-					return err
-				}
-				path := target.APIPath("metadata")
-				secret, err := client.Logical().DeleteWithContext(ctx, path)
-				if err != nil {
-					return cli.APIError("Error deleting "+c.ErrName(path), err)
-				}
-				return cli.PrintDeleted(c, secret, path)
-			}).on(&mount)
+			folder := &folderDeletion{section: "metadata"}
+			return folder.action(f, deleteMetadata)
 		},
 	}
+}
+
+func deleteMetadata(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
+	if err := target.RequireV2("Metadata"); err != nil {
+		return err
+	}
+	if err := refuseFolder(ctx, c, client, target, "kv metadata delete"); err != nil {
+		return err
+	}
+	if isForPerson(c) && isMissing(ctx, client, target) {
+		defer c.Warn(describeMissing(c, target))
+	}
+
+	path := target.APIPath("metadata")
+	secret, err := client.Logical().DeleteWithContext(ctx, path)
+	if err != nil {
+		return cli.APIError("Error deleting "+c.ErrName(path), err)
+	}
+	return cli.PrintDeleted(c, secret, path)
 }

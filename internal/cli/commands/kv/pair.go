@@ -3,7 +3,6 @@ package kv
 import (
 	"context"
 	"flag"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -63,24 +62,8 @@ func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) e
 
 func namesFolder(arg string, l cli.KVPath) bool { return l.Key == "" || strings.HasSuffix(arg, "/") }
 
-// listArgument lists the folder that arg names, and warns if the user may also have meant a secret of that name.
 func (p *kvPair) listArgument(ctx context.Context, arg string, folder cli.KVPath) (cli.KVTree, error) {
-	tree, err := p.client.walk(ctx, folder, nil)
-	if err != nil {
-		return cli.KVTree{}, err
-	}
-	if len(tree.Names) == 0 && len(tree.Unlisted) == 0 {
-		return cli.KVTree{}, cli.Responsef("No secrets found below %s: it does not exist, or was already moved. "+
-			"For a single secret, leave out -recursive", folder)
-	}
-
-	if !namesFolder(arg, folder) {
-		secret, _ := p.client.read(ctx, folder) // a policy for the folder need not cover this path
-		if secret.exists() {
-			p.call.Warn(fmt.Sprintf("WARNING! %s is also a secret. -recursive includes only the secrets below it.", folder))
-		}
-	}
-	return tree, nil
+	return p.client.listFolder(ctx, p.call, arg, folder)
 }
 
 // readArgument reads a secret. It must exist if the user named it, but not if it is part of a folder.

@@ -42,6 +42,26 @@ func (k *kvClient) walk(ctx context.Context, root cli.KVPath, query url.Values) 
 	return tree, explainStop(ctx, err)
 }
 
+// listFolder lists the folder that arg names, and warns if the user may also have meant a secret of that name.
+func (k *kvClient) listFolder(ctx context.Context, c *cli.Call, arg string, folder cli.KVPath) (cli.KVTree, error) {
+	tree, err := k.walk(ctx, folder, nil)
+	if err != nil {
+		return cli.KVTree{}, err
+	}
+	if len(tree.Names) == 0 && len(tree.Unlisted) == 0 {
+		return cli.KVTree{}, cli.Responsef("No secrets found below %s: it does not exist, or was already moved. "+
+			"For a single secret, leave out -recursive", folder)
+	}
+
+	if !namesFolder(arg, folder) {
+		secret, _ := k.read(ctx, folder) // a policy for the folder need not cover this path
+		if secret.exists() {
+			c.Warn(fmt.Sprintf("WARNING! %s is also a secret. -recursive includes only the secrets below it.", folder))
+		}
+	}
+	return tree, nil
+}
+
 // isExactEntry reports whether a listed entry is the real name. A listing has U+FFFD in place of bytes that are not UTF-8.
 func isExactEntry(entry string) bool { return !strings.ContainsRune(entry, utf8.RuneError) }
 

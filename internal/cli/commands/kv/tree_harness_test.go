@@ -63,6 +63,7 @@ type treeTest struct {
 	root      *api.Client
 	token     string
 	hooks     []*treeHook // for the next command
+	keyboard  io.Reader   // if set, the next command runs on a terminal
 	interrupt func()
 	requests  atomic.Int64 // of the last command
 }
@@ -194,8 +195,19 @@ func (t *treeTest) startProxy(hooks []*treeHook) *httptest.Server {
 	}))
 }
 
-// kv runs a kv command, checks its exit code and output, and returns both streams.
+// typing runs the next command on a terminal, where the user types text.
+func (t *treeTest) typing(text string) *treeTest {
+	t.keyboard = strings.NewReader(text)
+	return t
+}
+
 func (t *treeTest) kv(line string, code int, wants ...string) string {
+	t.Helper()
+	return t.vault("kv "+line, code, wants...)
+}
+
+// vault runs a command, checks its exit code and output, and returns both streams.
+func (t *treeTest) vault(line string, code int, wants ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -207,18 +219,25 @@ func (t *treeTest) kv(line string, code int, wants ...string) string {
 	t.hooks = nil
 
 	var out strings.Builder
-	env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": proxy.URL, "VAULT_TOKEN": t.token}
+	env := map[string]string{"HOME": t.TempDir(), "VAULT_ADDR": proxy.URL, "VAULT_TOKEN": t.token, "NO_COLOR": "1"}
 	sys := cli.IO{Stdout: &out, Stderr: &out, LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}
-	if got := cli.Run(ctx, strings.Split("vault kv "+line, " "), sys, clitest.NewTable(cli.Build{}), nil); got != code {
-		t.Errorf("kv %s: exit code %d, want %d:\n%s", line, got, code, &out)
+	if t.keyboard != nil {
+		sys.Stdin = t.keyboard
+		sys.OutIsTerminal, sys.ErrIsTerminal = true, true
+		sys.ReadPassword = func(context.Context) ([]byte, error) { return nil, io.EOF }
+		t.keyboard = nil
+	}
+
+	if got := cli.Run(ctx, strings.Split("vault "+line, " "), sys, clitest.NewTable(cli.Build{}), nil); got != code {
+		t.Errorf("%s: exit code %d, want %d:\n%s", line, got, code, &out)
 	}
 	for _, want := range wants {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("kv %s: want %q in:\n%s", line, want, &out)
+			t.Errorf("%s: want %q in:\n%s", line, want, &out)
 		}
 	}
 	if strings.Contains(out.String(), "s3cret-value") && !strings.Contains(line, "-values") {
-		t.Errorf("kv %s reveals a value:\n%s", line, &out)
+		t.Errorf("%s reveals a value:\n%s", line, &out)
 	}
 	return out.String()
 }

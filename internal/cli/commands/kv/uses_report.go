@@ -81,7 +81,7 @@ func (k *kvClient) readUses(ctx context.Context, target cli.KVPath) (*usesReport
 			Created time.Time `json:"created_time"`
 		} `json:"versions"`
 	}
-	if err := decodeData(metadata, &secret); err != nil {
+	if err := cli.Decode(metadata, &secret); err != nil {
 		return nil, cli.APIError("Error reading the metadata of "+target.String(), err)
 	}
 	if version, ok := secret.Versions[secret.CurrentVersion.String()]; ok {
@@ -108,7 +108,7 @@ func (k *kvClient) readReports(ctx context.Context, target cli.KVPath) (*usesRep
 	}
 
 	report := &usesReport{}
-	if err := decodeData(data, report); err != nil {
+	if err := cli.Decode(data, report); err != nil {
 		return nil, cli.APIError(attempt, err)
 	}
 	if _, ok := data["complete"]; !ok {
@@ -118,12 +118,4 @@ func (k *kvClient) readReports(ctx context.Context, target cli.KVPath) (*usesRep
 		return nil, cli.Responsef("%s: %d resources use it, which is more than the server lists", attempt, report.Total)
 	}
 	return report, nil
-}
-
-func decodeData(data map[string]any, into any) error {
-	encoded, err := json.Marshal(data)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(encoded, into)
 }

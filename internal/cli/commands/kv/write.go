@@ -27,6 +27,10 @@ func putCommand() *cli.Command {
 			casFlag(f, &cas)
 			declareDataFlags(f)
 			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
+				target, err := confirmNewPath(ctx, c, client, target)
+				if err != nil {
+					return err
+				}
 				data, err := kvData(c)
 				if err != nil {
 					return err
@@ -36,14 +40,18 @@ func putCommand() *cli.Command {
 						return err
 					}
 				}
+
 				path := target.APIPath("data")
 				if target.V2 {
 					data = versioned(data, cas)
 				}
+				summary := newWriteSummary(ctx, c, client, target)
 				secret, err := client.Logical().WriteWithContext(ctx, path, data)
 				if err != nil {
 					return cli.APIError("Error writing data to "+c.ErrName(path), err)
 				}
+
+				defer summary.printWritten(ctx, secret)
 				return printWritten(c, secret, path)
 			}).on(&mount)
 		},
@@ -125,8 +133,10 @@ func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, targ
 		return cli.APIError("Error writing data to "+c.ErrName(path), err)
 	}
 	if secret == nil {
-		return cli.Responsef("No value found at %s", c.ErrName(path))
+		return adviseOnSection(c, target, cli.Responsef("No value found at %s", c.ErrName(path)))
 	}
+
+	defer newWriteSummary(ctx, c, client, target).printWritten(ctx, secret)
 	return printWritten(c, secret, path)
 }
 
@@ -216,13 +226,14 @@ Writes the data of an older version as a new version. KV version 2 only.
 				if err := target.RequireV2("Rollback"); err != nil {
 					return err
 				}
-				return rollback(ctx, c, client, target.APIPath("data"), version)
+				return rollback(ctx, c, client, target, version)
 			}).on(&mount)
 		},
 	}
 }
 
-func rollback(ctx context.Context, c *cli.Call, client *api.Client, path string, version int) error {
+func rollback(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath, version int) error {
+	path := target.APIPath("data")
 	cli.AlsoNeeds(c, path, "update")
 	_, current, err := readVersion(ctx, client, path, 0)
 	if err != nil {
@@ -248,5 +259,7 @@ func rollback(ctx context.Context, c *cli.Call, client *api.Client, path string,
 	if secret == nil {
 		return cli.Responsef("The server returned no details of the new version at %s", path)
 	}
+
+	defer newWriteSummary(ctx, c, client, target).printWritten(ctx, secret)
 	return c.PrintSecret(secret)
 }

@@ -187,6 +187,10 @@ Deletes the data at a path. The command succeeds even if the path has no data.
 				if err != nil {
 					return err
 				}
+				if err := refuseKVFolder(ctx, c, client); err != nil {
+					return err
+				}
+
 				if forcesNamespaceDeletion(path, query) {
 					cli.AlsoNeeds(c, path, "sudo")
 				}

@@ -14,13 +14,14 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// leakScope collects the secrets whose values kv leaks searches for.
+// kvScope collects the secrets that kv leaks and kv search cover.
 //
 // A folder that the caller can neither list nor read is outside the scope, as with a policy for one application.
 // A folder that the caller can read but not list is a gap: it may have values that the search should have found.
-type leakScope struct {
-	kv      *kvClient
-	secrets map[cli.KVPath]bool
+type kvScope struct {
+	kv        *kvClient
+	namesOnly bool                // reads no data, so it finds no gaps
+	secrets   map[cli.KVPath]bool // false if only a policy names the secret, which then may not exist
 
 	mu      sync.Mutex
 	folders map[cli.KVPath]folderAccess // those that were tried
@@ -35,15 +36,15 @@ const (
 	folderIsGap
 )
 
-func newLeakScope(kv *kvClient) *leakScope {
-	return &leakScope{kv: kv, secrets: map[cli.KVPath]bool{}, folders: map[cli.KVPath]folderAccess{}}
+func newScope(kv *kvClient) *kvScope {
+	return &kvScope{kv: kv, secrets: map[cli.KVPath]bool{}, folders: map[cli.KVPath]folderAccess{}}
 }
 
-func (s *leakScope) sortedSecrets() []cli.KVPath {
+func (s *kvScope) sortedSecrets() []cli.KVPath {
 	return slices.SortedFunc(maps.Keys(s.secrets), func(a, b cli.KVPath) int { return strings.Compare(a.Name(), b.Name()) })
 }
 
-func (s *leakScope) count(want folderAccess) (n int) {
+func (s *kvScope) count(want folderAccess) (n int) {
 	for _, access := range s.folders {
 		if access == want {
 			n++
@@ -53,7 +54,7 @@ func (s *leakScope) count(want folderAccess) (n int) {
 }
 
 // addPath adds what a -path names. Unless it ends with a slash, that may be both a folder and a secret.
-func (s *leakScope) addPath(ctx context.Context, path cli.KVPath, isFolder bool) error {
+func (s *kvScope) addPath(ctx context.Context, path cli.KVPath, isFolder bool) error {
 	_, wasTried := s.folders[path]
 	if err := s.addFolder(ctx, path); err != nil {
 		return err
@@ -77,14 +78,19 @@ func (s *leakScope) addPath(ctx context.Context, path cli.KVPath, isFolder bool)
 	return nil
 }
 
-// addReadable adds all KV mounts. Below a folder that the caller cannot list, it starts again at the paths that the policies name.
-func (s *leakScope) addReadable(ctx context.Context, namespace string) error {
+// addReadable adds all KV mounts.
+func (s *kvScope) addReadable(ctx context.Context, namespace string) error {
 	mounts, err := s.kvMounts(ctx)
 	if err != nil {
 		return err
 	}
-	for _, mount := range mounts {
-		if err := s.addFolder(ctx, mount); err != nil {
+	return s.addReadableBelow(ctx, mounts, namespace)
+}
+
+// addReadableBelow adds folders. Below one that the caller cannot list, it starts again at the paths that the policies name.
+func (s *kvScope) addReadableBelow(ctx context.Context, roots []cli.KVPath, namespace string) error {
+	for _, root := range roots {
+		if err := s.addFolder(ctx, root); err != nil {
 			return err
 		}
 	}
@@ -93,6 +99,9 @@ func (s *leakScope) addReadable(ctx context.Context, namespace string) error {
 	}
 
 	acl, err := s.kv.get(ctx, "sys/internal/ui/resultant-acl", nil)
+	if isPathDenied(err) && s.namesOnly {
+		return nil
+	}
 	if isPathDenied(err) {
 		s.gaps = append(s.gaps, errors.New("cannot tell what the token may read in the folders that it cannot list: "+
 			"give it the default policy, or pass -path"))
@@ -102,27 +111,42 @@ func (s *leakScope) addReadable(ctx context.Context, namespace string) error {
 		return cli.APIError("Error reading the token's permissions", err)
 	}
 
-	for _, mount := range mounts {
-		for _, key := range readableKeys(acl["exact_paths"], mount, namespace) {
-			s.addSecret(mount, key)
+	for _, root := range roots {
+		if err := s.addRules(ctx, root, acl, namespace); err != nil {
+			return err
 		}
-		for _, pattern := range readableKeys(acl["glob_paths"], mount, namespace) {
-			if err := s.addPattern(ctx, mount, pattern); err != nil {
-				return err
-			}
+	}
+	return nil
+}
+
+// addRules adds what the rules of the caller's policies name below root.
+func (s *kvScope) addRules(ctx context.Context, root cli.KVPath, acl map[string]any, namespace string) error {
+	for _, key := range s.allowedKeys(acl["exact_paths"], root, namespace) {
+		folder, isFolder := strings.CutSuffix(key, "/")
+		if !isFolder || !s.namesOnly {
+			s.addSecret(root, key)
+		} else if err := s.addFolder(ctx, root.Child(folder)); err != nil {
+			return err
+		}
+	}
+
+	for _, pattern := range s.allowedKeys(acl["glob_paths"], root, namespace) {
+		if err := s.addPattern(ctx, root, pattern); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // addSecret adds the secret that a rule names, unless it names a folder.
-func (s *leakScope) addSecret(mount cli.KVPath, key string) {
-	if key != "" && !strings.HasSuffix(key, "/") {
-		s.secrets[mount.Child(key)] = true
+func (s *kvScope) addSecret(mount cli.KVPath, key string) {
+	_, isKnown := s.secrets[mount.Child(key)]
+	if key != "" && !strings.HasSuffix(key, "/") && !isKnown {
+		s.secrets[mount.Child(key)] = false
 	}
 }
 
-func (s *leakScope) kvMounts(ctx context.Context) ([]cli.KVPath, error) {
+func (s *kvScope) kvMounts(ctx context.Context) ([]cli.KVPath, error) {
 	data, err := s.kv.get(ctx, "sys/internal/ui/mounts", nil)
 	if err != nil {
 		return nil, cli.APIError("Error listing the engines", err)
@@ -141,20 +165,29 @@ func (s *leakScope) kvMounts(ctx context.Context) ([]cli.KVPath, error) {
 	return mounts, nil
 }
 
-// readableKeys returns the paths of the rules that allow reading secrets in mount, relative to it.
-func readableKeys(rules any, mount cli.KVPath, namespace string) (keys []string) {
+// allowedKeys returns the paths of the rules that reveal secrets below root, relative to it.
+func (s *kvScope) allowedKeys(rules any, root cli.KVPath, namespace string) []string {
+	keys := ruleKeys(rules, root.APIPath("data"), "read", namespace)
+	if s.namesOnly {
+		keys = append(keys, ruleKeys(rules, root.APIPath("metadata"), "list", namespace)...)
+	}
+	return keys
+}
+
+// ruleKeys returns the paths of the rules that grant capability below prefix, relative to it.
+func ruleKeys(rules any, prefix, capability, namespace string) (keys []string) {
 	byPath, _ := rules.(map[string]any)
 	for _, path := range cli.SortedKeys(byPath) {
 		rule, _ := byPath[path].(map[string]any)
 		capabilities := cli.Strings(rule["capabilities"])
 		leavesMount := slices.Contains(strings.Split(path, "/"), "..") // the client cleans URLs
-		if leavesMount || !slices.Contains(capabilities, "read") {
+		if leavesMount || !slices.Contains(capabilities, capability) {
 			continue
 		}
 
-		key, ok := cutSegments(path, mount.APIPath("data"))
+		key, ok := cutSegments(path, prefix)
 		if !ok && namespace != "" { // Vault's rules start with the namespace
-			key, ok = cutSegments(path, namespace+"/"+mount.APIPath("data"))
+			key, ok = cutSegments(path, namespace+"/"+prefix)
 		}
 		if ok {
 			keys = append(keys, key)
@@ -177,7 +210,7 @@ func cutSegments(path, prefix string) (rest string, ok bool) {
 }
 
 // addPattern adds the folder that has everything which a rule with a wildcard matches.
-func (s *leakScope) addPattern(ctx context.Context, mount cli.KVPath, pattern string) error {
+func (s *kvScope) addPattern(ctx context.Context, mount cli.KVPath, pattern string) error {
 	segments := strings.Split(pattern, "/")
 	fixed := segments[:len(segments)-1]
 	if i := slices.Index(fixed, "+"); i >= 0 {
@@ -236,8 +269,8 @@ func probeName(folder string, pattern []string) string {
 
 // probe marks a folder that cannot be listed as a gap, if the caller may read name in it. The secret need not exist.
 // This way the server decides, and not a copy of its rules.
-func (s *leakScope) probe(ctx context.Context, folder cli.KVPath, name string) error {
-	if name == "" {
+func (s *kvScope) probe(ctx context.Context, folder cli.KVPath, name string) error {
+	if name == "" || s.namesOnly {
 		return nil
 	}
 
@@ -253,14 +286,14 @@ func (s *leakScope) probe(ctx context.Context, folder cli.KVPath, name string) e
 	return nil
 }
 
-func (s *leakScope) setAccess(folder cli.KVPath, access folderAccess) {
+func (s *kvScope) setAccess(folder cli.KVPath, access folderAccess) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.folders[folder] = access
 }
 
 // addFolder adds the secrets below root, unless an earlier call has tried it.
-func (s *leakScope) addFolder(ctx context.Context, root cli.KVPath) error {
+func (s *kvScope) addFolder(ctx context.Context, root cli.KVPath) error {
 	if _, wasTried := s.folders[root]; wasTried {
 		return nil
 	}
@@ -282,7 +315,7 @@ func (s *leakScope) addFolder(ctx context.Context, root cli.KVPath) error {
 	return nil
 }
 
-func (s *leakScope) list(ctx context.Context, folder cli.KVPath) ([]string, error) {
+func (s *kvScope) list(ctx context.Context, folder cli.KVPath) ([]string, error) {
 	data, err := s.kv.get(ctx, folder.APIPath("metadata"), url.Values{"list": {"true"}})
 	if isPathDenied(err) {
 		s.setAccess(folder, folderDenied)
@@ -297,7 +330,7 @@ func (s *leakScope) list(ctx context.Context, folder cli.KVPath) ([]string, erro
 }
 
 // allGaps returns the reasons why secrets that the caller can read may be missing.
-func (s *leakScope) allGaps() []error {
+func (s *kvScope) allGaps() []error {
 	var unlisted []error
 	for folder, access := range s.folders {
 		if access == folderIsGap {
