@@ -177,32 +177,21 @@ func Run(ctx context.Context, args []string, sys IO, root *Command, programs map
 	return found.run(ctx, sys, path, rest)
 }
 
-const (
-	ansiRed    = "\x1b[31m"
-	ansiYellow = "\x1b[33m"
-	ansiReset  = "\x1b[0m"
-)
-
 // Warn writes a warning to stderr.
-func (sys IO) Warn(text string) { sys.printMessage(ansiYellow, sys.Advice.Rewrite(text)) }
+func (sys IO) Warn(text string) { sys.printMessage(Yellow, sys.Advice.Rewrite(text)) }
 
 // Note writes a line without colour to stderr.
-func (sys IO) Note(text string) { sys.printMessage("", sys.Advice.Rewrite(text)) }
+func (sys IO) Note(text string) { sys.printMessage(NoColour, sys.Advice.Rewrite(text)) }
 
 // Complain writes an error's text to stderr.
-func (sys IO) Complain(text string) { sys.printMessage(ansiRed, sys.Advice.Rewrite(text)) }
+func (sys IO) Complain(text string) { sys.printMessage(Red, sys.Advice.Rewrite(text)) }
 
-// printMessage writes a line to stderr. It uses the colour only on a terminal, and not if the user has declined colours.
-func (sys IO) printMessage(colour, text string) {
+// printMessage writes a line to stderr.
+func (sys IO) printMessage(colour Colour, text string) {
 	if sys.ErrIsTerminal {
 		text = EscapeInvisible(text)
 	}
-
-	if !sys.ErrIsTerminal || sys.Env("VAULT_CLI_NO_COLOR") != "" || sys.Env("NO_COLOR") != "" {
-		fmt.Fprintln(sys.Stderr, text)
-		return
-	}
-	fmt.Fprintln(sys.Stderr, colour+text+ansiReset)
+	fmt.Fprintln(sys.Stderr, sys.painter(sys.ErrIsTerminal).Paint(colour, text))
 }
 
 // Build says which program this is; `version` prints it.

@@ -33,7 +33,7 @@ func Report(sys IO, err error) int {
 	if e.Next != "" {
 		text += "\n    " + e.Next
 	}
-	sys.printMessage(ansiRed, text)
+	sys.printMessage(Red, text)
 	return e.Code
 }
 

@@ -134,22 +134,38 @@ func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
 }
 
 // FormatReport prints each fix once. Fixes are not wrapped, so that they can be copied.
-func FormatReport(r doctor.Report) string {
+func FormatReport(r doctor.Report, painter cli.Painter) string {
 	const indent = "          "
-	lines := []string{r.Summary, ""}
-	if r.Restore != "" {
-		lines = []string{r.Summary, r.Restore, ""}
+	var lines []string
+	add := func(line string) { lines = append(lines, cli.Printable(line)) }
+	addWithStatus := func(line string, status doctor.Status) {
+		word := string(status)
+		lines = append(lines, strings.Replace(cli.Printable(line), word, painter.Paint(statusColour(status), word), 1))
 	}
-	printed := map[string]bool{"vault operator doctor": true} // do not suggest the command that is running
+	addFinding := func(f doctor.Finding, checkStatus doctor.Status) {
+		text := fmt.Sprintf("%s [%s]", f.Message, f.Code)
+		if f.Severity == checkStatus {
+			add(indent + text)
+		} else {
+			addWithStatus(fmt.Sprintf("%s(%s) %s", indent, f.Severity, text), f.Severity)
+		}
+	}
 
+	lines = append(lines, painter.Paint(statusColour(r.Status), cli.Printable(r.Summary)))
+	if r.Restore != "" {
+		add(r.Restore)
+	}
+	add("")
+
+	printed := map[string]bool{"vault operator doctor": true} // do not suggest the command that is running
 	for _, c := range r.Checks {
 		heading := fmt.Sprintf("%-10s%s", c.Status, c.Question)
 		if len(c.Causes) > 0 {
 			heading += " (see " + strings.Join(c.Causes, ", ") + ")"
 		}
-		lines = append(lines, heading)
+		addWithStatus(heading, c.Status)
 		if c.Summary != "" {
-			lines = append(lines, indent+c.Summary)
+			add(indent + c.Summary)
 		}
 
 		for _, f := range c.Findings {
@@ -157,10 +173,10 @@ func FormatReport(r doctor.Report) string {
 				continue
 			}
 
-			lines = append(lines, indent+formatFinding(f, c.Status))
+			addFinding(f, c.Status)
 			if !printed[f.Fix] {
 				for command := range strings.SplitSeq(f.Fix, "\n") {
-					lines = append(lines, indent+"    "+command)
+					add(indent + "    " + command)
 				}
 			}
 			printed[f.Fix] = true
@@ -168,25 +184,25 @@ func FormatReport(r doctor.Report) string {
 
 		for _, f := range c.Accepted {
 			f.Severity = doctor.Accepted
-			lines = append(lines, indent+formatFinding(f, c.Status))
+			addFinding(f, c.Status)
 		}
 	}
 
 	if r.Status == doctor.Warning {
-		lines = append(lines, "",
-			"To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
-	}
-
-	for i, line := range lines {
-		lines[i] = cli.Printable(line)
+		add("")
+		add("To accept a warning, add its [code] to the setting accepted_warnings, or the Helm value server.acceptedWarnings.")
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
-func formatFinding(f doctor.Finding, checkStatus doctor.Status) string {
-	text := fmt.Sprintf("%s [%s]", f.Message, f.Code)
-	if f.Severity == checkStatus {
-		return text
+func statusColour(status doctor.Status) cli.Colour {
+	switch status {
+	case doctor.OK:
+		return cli.Green
+	case doctor.Warning, doctor.Unknown, doctor.Trial:
+		return cli.Yellow
+	case doctor.Critical:
+		return cli.Red
 	}
-	return fmt.Sprintf("(%s) %s", f.Severity, text)
+	return cli.NoColour
 }

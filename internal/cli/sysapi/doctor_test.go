@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
@@ -18,7 +19,7 @@ func TestDoctorExplainsAWaitingRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if text := FormatReport(r); strings.Contains(text, reason) != waits || strings.Contains(text, "then join it") == waits {
+		if text := FormatReport(r, cli.Unpainted); strings.Contains(text, reason) != waits || strings.Contains(text, "then join it") == waits {
 			t.Errorf("%s:\n%s", state, text)
 		}
 	}

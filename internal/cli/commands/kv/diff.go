@@ -101,7 +101,7 @@ func (d *kvDiff) run(ctx context.Context, c *cli.Call, client *api.Client) error
 		return cli.APIError("Error", failures[0])
 	}
 
-	if err := c.Print(differences, func() string { return differencesText(differences, c.ReportName) }); err != nil {
+	if err := c.Print(differences, func() string { return differencesText(differences, c.ReportName, c.OutPainter()) }); err != nil {
 		return err
 	}
 	if err := reportPathErrors(c, failures); err != nil {
@@ -178,23 +178,28 @@ func (d *kvDiff) compareKeys(source, target map[string]any) []keyDifference {
 	return differences
 }
 
-func differencesText(differences []*secretDifference, format cli.NameFormat) string {
+func differencesText(differences []*secretDifference, format cli.NameFormat, painter cli.Painter) string {
 	signs := map[kvChange]string{kvAdded: "+", kvRemoved: "-", kvChanged: "~"}
+	colours := map[kvChange]cli.Colour{kvAdded: cli.Green, kvRemoved: cli.Red, kvChanged: cli.Yellow}
 
 	var lines cli.Lines
+	paintLast := func(change kvChange) { lines[len(lines)-1] = painter.Paint(colours[change], lines[len(lines)-1]) }
 	for _, secret := range differences {
 		source, target := format(secret.Source), format(secret.Target)
 		switch secret.Change {
 		case kvAdded:
 			lines.Add("Only in the target: %s", target)
+			paintLast(kvAdded)
 		case kvRemoved:
 			lines.Add("Only in the source: %s", source)
+			paintLast(kvRemoved)
 		default:
 			lines.Add("%s and %s differ", source, target)
 		}
 
 		for _, key := range secret.Keys {
 			lines.Add("  %s %s%s", signs[key.Change], format(key.Key), key.valuesText())
+			paintLast(key.Change)
 		}
 	}
 	return lines.String()

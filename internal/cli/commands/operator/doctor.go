@@ -28,7 +28,7 @@ Exit codes: 0 no problem, 1 a critical problem or wrong usage, 2 only warnings, 
 				return err
 			}
 
-			if err := c.Print(report, func() string { return sysapi.FormatReport(report) }); err != nil {
+			if err := c.Print(report, func() string { return sysapi.FormatReport(report, c.OutPainter()) }); err != nil {
 				return err
 			}
 

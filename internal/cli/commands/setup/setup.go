@@ -164,7 +164,7 @@ func (s *clusterSetup) printReport(ctx context.Context) (err error) {
 		return err
 	}
 
-	fmt.Fprintf(s.Stderr, "\n%s\n", sysapi.FormatReport(report))
+	fmt.Fprintf(s.Stderr, "\n%s\n", sysapi.FormatReport(report, cli.Unpainted))
 	if s.file.isBlank() {
 		fmt.Fprintln(s.Stderr, "\nPrint the recovery kit, or put it in a password manager. It also says how to log in.")
 	}
