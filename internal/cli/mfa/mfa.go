@@ -1,7 +1,6 @@
 package mfa
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,7 +22,7 @@ func Complete(ctx context.Context, c *cli.Call, client *api.Client, secret *api.
 	requestID := secret.Auth.MFARequirement.MFARequestID
 	payload := map[string]any{}
 	for _, method := range methods {
-		code, err := promptFactor(ctx, c, client, requestID, method)
+		code, err := promptFactor(ctx, c, client, requestID, method, factorName(method, methods))
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +40,9 @@ func Complete(ctx context.Context, c *cli.Call, client *api.Client, secret *api.
 }
 
 // promptFactor returns the proof for one method. It is empty for a method that sends a push notification.
-func promptFactor(ctx context.Context, c *cli.Call, client *api.Client, requestID string, method *api.MFAMethodID) (string, error) {
+func promptFactor(
+	ctx context.Context, c *cli.Call, client *api.Client, requestID string, method *api.MFAMethodID, name string,
+) (string, error) {
 	if isPasskey(method) {
 		return promptPasskey(ctx, c, client, requestID, method)
 	}
@@ -49,13 +50,25 @@ func promptFactor(ctx context.Context, c *cli.Call, client *api.Client, requestI
 		return "", nil
 	}
 
-	fmt.Fprintf(c.Stderr, "Code for the %s method %s (will be hidden): ", method.Type, cmp.Or(method.Name, method.ID))
+	fmt.Fprintf(c.Stderr, "Code for the %s (will be hidden): ", cli.Printable(name))
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
 	if err != nil {
 		return "", cli.Usagef("Error reading the code: %w", err)
 	}
 	return strings.TrimSpace(string(typed)), nil
+}
+
+// factorName returns a name such as "totp method phone". It has the ID only if nothing else tells the login's methods apart.
+func factorName(method *api.MFAMethodID, all []*api.MFAMethodID) string {
+	name := strings.TrimSpace(method.Type + " method " + method.Name)
+	isTwin := func(m *api.MFAMethodID) bool {
+		return m.ID != method.ID && m.Type == method.Type && m.Name == method.Name
+	}
+	if slices.ContainsFunc(all, isTwin) {
+		return name + " " + method.ID
+	}
+	return name
 }
 
 func isPasskey(m *api.MFAMethodID) bool { return m.Type == "webauthn" }

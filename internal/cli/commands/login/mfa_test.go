@@ -49,3 +49,17 @@ func TestSecondFactorIsRefused(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestSecondFactorWithoutAName(t *testing.T) {
+	unnamed := strings.Replace(needsCode, `,"name":"app"`, "", 1)
+	term := clitest.NewTerminal(t, clitest.Serve(t, map[string]clitest.Response{
+		"PUT auth/jwt/login":    clitest.OK(unnamed),
+		"POST sys/mfa/validate": clitest.OK(methodLogin),
+	}))
+	delete(term.Env, "VAULT_TOKEN")
+	term.Password = new("123456")
+
+	if got := term.Run("login", "-method=jwt", "role=r"); got.Code != 0 || got.Stderr != "Code for the totp method (will be hidden): \n" {
+		t.Errorf("%+v", got)
+	}
+}
