@@ -159,6 +159,8 @@ func (d contextDir) Update(change func(*ContextFile) error) error {
 	if err := atomicfile.Write(d.file(), append(content, '\n'), 0o600); err != nil {
 		return Usagef("Error saving the contexts: %w", err)
 	}
+
+	d.pruneLogins(file.Contexts)
 	return nil
 }
 

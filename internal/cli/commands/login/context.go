@@ -17,8 +17,8 @@ func ContextGroup() *cli.Command {
 	return &cli.Command{
 		Name: "context", Synopsis: "Save servers by name, and switch between them",
 		Help: `
-A context saves a server's address, CA and namespace, and has its own token. -context or VAULT_CONTEXT selects a
-context for one command. The name "none" means no context.
+A context saves a server's address, CA and namespace, has its own token, and remembers how you log in. -context or
+VAULT_CONTEXT selects a context for one command. The name "none" means no context.
 
     $ {cmd} add -address=https://vault.example.com:8200 -ca-cert=ca.pem prod
     $ {cmd} use prod
@@ -111,6 +111,9 @@ func (a *contextAdd) run(_ context.Context, c *cli.Call) error {
 	}
 	if old.Token != saved.Token {
 		c.Warn("WARNING! The server's settings changed, so the token was discarded, but not revoked. Log in again.")
+	}
+	if _, remembers := c.ContextDir().RecallLogin(name, saved); c.ErrIsTerminal && saved.Token == "" && !remembers {
+		c.Note(firstLoginAdvice(c.Words[0] + " login -context=" + name))
 	}
 	c.WarnOfUnusedHelper()
 	return nil

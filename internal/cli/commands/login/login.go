@@ -25,6 +25,10 @@ Pass the token as the argument, pass "-" to read it from stdin, or enter it at t
     $ {cmd}
     Token (will be hidden):
 
+A context remembers the method, path, namespace, and user name or role of your last login. On a terminal,
+"{cmd}" then repeats that login, asks only for the password, and prints no token. To log in as someone else,
+pass -method again. -method=token prompts for a token, and does not change what the context remembers.
+
 -method selects another auth method. Pass that method's arguments as key=value. The userpass and ldap methods prompt
 for a missing password. The github method reads VAULT_AUTH_GITHUB_TOKEN, or prompts for a token. The oidc method
 opens a browser, and listens on localhost:8250 for the redirect. On GitHub Actions and Forgejo, the jwt method
@@ -52,6 +56,9 @@ type login struct {
 	method, path                string
 	noStore, noPrint, tokenOnly bool
 	hideToken                   bool // keeps a saved token out of a CI job's log
+
+	repeats   *cli.RememberedLogin // set by recall
+	arguments map[string]any       // set by readArguments
 }
 
 func (l *login) run(ctx context.Context, c *cli.Call) error {
@@ -71,6 +78,10 @@ func (l *login) run(ctx context.Context, c *cli.Call) error {
 			return err
 		}
 	}
+	if isBare(c) {
+		l.recall(c)
+	}
+
 	client, err := c.BareClient()
 	if err != nil {
 		return err
@@ -145,7 +156,7 @@ func (l *login) givenToken(ctx context.Context, c *cli.Call) (string, error) {
 
 // withMethod writes the arguments to the login path of the method.
 func (l *login) withMethod(ctx context.Context, c *cli.Call, client *api.Client) (*api.Secret, error) {
-	data, err := c.Data(0)
+	data, err := l.readArguments(c)
 	if err != nil {
 		return nil, err
 	}
@@ -172,6 +183,7 @@ func (l *login) withMethod(ctx context.Context, c *cli.Call, client *api.Client)
 		username, _ := data["username"].(string)
 		if username == "" && l.method == "ldap" {
 			username = c.Env("USER") // a directory usually knows people by their login name
+			l.arguments["username"] = username
 		}
 		if username == "" {
 			return nil, cli.Usagef("The user name is missing: add username=NAME")
@@ -221,14 +233,19 @@ func (l *login) finish(c *cli.Call, secret *api.Secret) error {
 			return err
 		}
 		if err := keeper.Write(secret.Auth.ClientToken); err != nil {
-			return cli.Usagef("The login succeeded, but the token cannot be saved: %w\n\nFix the error and log in again, or add -no-store to print a token instead.", err)
+			return l.notSaved(c, err)
 		}
 		stored = true
+		defer l.remember(c) // its note belongs below the token's table
 		if c.ExportedToken() != "" {
 			c.Warn("WARNING! Commands will keep using VAULT_TOKEN, not the token from this login. To use the new token, run \"unset VAULT_TOKEN\".\n")
 		}
 	}
 	if l.noPrint {
+		return nil
+	}
+	if stored && l.repeats != nil {
+		printRepeated(c, secret)
 		return nil
 	}
 	if stored && l.hideToken {
@@ -238,6 +255,15 @@ func (l *login) finish(c *cli.Call, secret *api.Secret) error {
 		c.Println(loginText(stored))
 	}
 	return c.PrintSecret(secret)
+}
+
+func (l *login) notSaved(c *cli.Call, err error) error {
+	flags := "-no-store"
+	if l.repeats != nil { // -no-store alone would prompt for a token
+		flags += " " + commandLine(*l.repeats, c.Options.Selection.Saved)
+	}
+	return cli.Usagef("The login succeeded, but the token cannot be saved: %w\n\n"+
+		"Fix the error and log in again, or add %s to print a token instead.", err, flags)
 }
 
 func loginText(stored bool) string {

@@ -69,7 +69,7 @@ func oidcArguments(data map[string]any) (oidcOptions, error) {
 
 // withOIDC logs in by browser.
 func (l *login) withOIDC(ctx context.Context, c *cli.Call, client *api.Client) (*api.Secret, error) {
-	data, err := c.Data(0)
+	data, err := l.readArguments(c)
 	if err != nil {
 		return nil, err
 	}
