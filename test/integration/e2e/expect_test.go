@@ -85,7 +85,7 @@ func expectations() []expectation {
 
 		{section: "Rotate secrets", first: shell, after: mend, prints: []string{loggedIn, `^secret/data/longhorn-r2$`, `^version +2$`}},
 		{section: "Rotate secrets", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^No stale secrets `}},
-		{section: "Keep policies narrow", first: "vault policy who secret/longhorn-r2", after: lacksArgoCD, prints: []string{`^role longhorn-role .*\n +for +longhorn-system/default$`}},
+		{section: "Keep policies narrow", first: "vault policy who secret/longhorn-r2", after: lacksArgoCD, prints: []string{`^application longhorn-role .*\n +for +longhorn-system/default$`}},
 		{section: "Keep policies narrow", first: "vault policy write -dry-run argocd-secrets-reader - <<EOF", prints: []string{`Nothing was written\.$`}},
 		{section: "Keep policies narrow", first: "vault policy review", after: lacksArgoCD, prints: []string{`^  root token: `}},
 

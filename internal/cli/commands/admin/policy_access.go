@@ -54,7 +54,7 @@ func limitFlag(f *flag.FlagSet, help string) *int { return f.Int("limit", 1000, 
 // printAccessReport requests a report below sys/access/ and prints it. It returns nil if the response is wrapped.
 func printAccessReport[T any](
 	ctx context.Context, c *cli.Call, client *api.Client, method, route string, params map[string]string,
-	text func(T, cli.NameFormat) string,
+	text func(T, reportStyle) string,
 ) (*T, error) {
 	path := "sys/access/" + route
 	query := map[string][]string{}
@@ -96,10 +96,11 @@ func printAccessReport[T any](
 	}
 
 	err = c.Print(secret, func() string {
+		lines := text(report, newReportStyle(ctx, c, client))
 		if c.OutIsTerminal {
-			return cli.EscapeInvisible(text(report, c.OutName))
+			return cli.EscapeInvisible(lines)
 		}
-		return text(report, cli.PlainName)
+		return lines
 	})
 	c.Warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err
@@ -114,7 +115,10 @@ Lists the policies, roles, groups, entities and service tokens that have access 
 rule that grants the access. PATH is an API path, or the path of a secret as you pass it to "{program} kv".
 
     $ {cmd} secret/app
-    $ {cmd} -capability=update sys/policies/acl/admin`,
+    $ {cmd} -capability=update sys/policies/acl/admin
+
+On a terminal, a user of userpass, LDAP or GitHub is shown as a person. A role of AppRole or Kubernetes is shown as
+an application, if you may see its auth method. Other roles may serve both. A pipe gets "role" for all of them.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var q accessQuery
 			q.registerFlags(f)

@@ -13,28 +13,12 @@ import (
 type reportLines struct{ cli.Lines }
 
 // addHolder appends a blank line, the holder's name, and its subjects.
-func (l *reportLines) addHolder(h accessreport.Holder, format cli.NameFormat) {
-	title := h.Kind
-	if h.Kind != accessreport.Token || h.Name != "token" { // "token" is the default display name
-		title += " " + format(h.Name)
-	}
-	switch {
-	case h.Tokens > 1:
-		title += fmt.Sprintf(" (%d tokens, such as the one with accessor %s)", h.Tokens, h.Accessor)
-	case h.Kind == accessreport.Token:
-		title += " (accessor " + h.Accessor + ")"
-	case h.Kind == accessreport.Role:
-		title += " (" + format(h.Path) + ")"
-	}
-	if h.Namespace != "" {
-		title += " in namespace " + h.Namespace
-	}
-
+func (l *reportLines) addHolder(h accessreport.Holder, style reportStyle) {
 	l.Add("")
-	l.Add("%s", title)
+	l.Add("%s", style.title(h))
 	l.addField("for", strings.Join(h.Subjects, ", "))
 	l.addField("via", strings.Join(h.Via, ", "))
-	l.addField("entity", format(h.Entity))
+	l.addField("entity", style.format(h.Entity))
 }
 
 func (l *reportLines) addField(name, value string) {
@@ -68,32 +52,32 @@ func withinLimits(omissions []string) string {
 	return "."
 }
 
-func whoText(report accessreport.Who, format cli.NameFormat) string {
+func whoText(report accessreport.Who, style reportStyle) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.Add("%s needs no policy. Even so, policy rules grant %s to the following:", format(report.Path), report.Capability)
+		l.Add("%s needs no policy. Even so, policy rules grant %s to the following:", style.format(report.Path), report.Capability)
 	case report.Total == 0:
-		l.Add("Nobody can %s %s%s", report.Capability, format(report.Path), withinLimits(report.Omissions))
+		l.Add("Nobody can %s %s%s", report.Capability, style.format(report.Path), withinLimits(report.Omissions))
 	default:
-		l.Add("Who can %s %s:", report.Capability, format(report.Path))
+		l.Add("Who can %s %s:", report.Capability, style.format(report.Path))
 	}
 
 	for _, g := range report.Grants {
-		l.addHolder(g.Holder, format)
+		l.addHolder(g.Holder, style)
 		l.addRules(g.Rules)
 		l.addField("only", strings.Join(g.Phrases(), " and "))
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func explanationText(report accessreport.Explanation, format cli.NameFormat) string {
+func explanationText(report accessreport.Explanation, style reportStyle) string {
 	verdict := "Denied"
 	if report.Allowed {
 		verdict = "Allowed"
 	}
 	var l reportLines
-	l.Add("%s: %s %s", verdict, report.Capability, format(report.Path))
+	l.Add("%s: %s %s", verdict, report.Capability, style.format(report.Path))
 
 	summary := accessreport.Hint{Message: report.Summary, Rules: report.Rules}
 	for _, h := range append([]accessreport.Hint{summary}, report.Hints...) {
@@ -108,25 +92,25 @@ func explanationText(report accessreport.Explanation, format cli.NameFormat) str
 	return l.withOmissions(report.Omissions)
 }
 
-func reviewText(report accessreport.Review, format cli.NameFormat) string {
+func reviewText(report accessreport.Review, style reportStyle) string {
 	var l reportLines
 	if len(report.Findings) == 0 {
 		l.Add("Nothing needs attention%s", withinLimits(report.Omissions))
 	}
 	for _, f := range report.Findings {
-		l.addHolder(f.Holder, format)
+		l.addHolder(f.Holder, style)
 		l.Add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
 	}
 	return l.withOmissions(report.Omissions)
 }
 
-func dryRunText(report accessreport.DryRun, format cli.NameFormat) string {
+func dryRunText(report accessreport.DryRun, style reportStyle) string {
 	outcome := "created"
 	if report.Exists {
 		outcome = "replaced"
 	}
 	var l reportLines
-	l.Add("Dry run: the policy %s would be %s. Nothing was written.", format(report.Policy), outcome)
+	l.Add("Dry run: the policy %s would be %s. Nothing was written.", style.format(report.Policy), outcome)
 	l.Add("")
 
 	for _, r := range report.Rules {
@@ -148,12 +132,12 @@ func dryRunText(report accessreport.DryRun, format cli.NameFormat) string {
 	}
 
 	for _, effect := range report.Effects {
-		l.addHolder(effect.Holder, format)
+		l.addHolder(effect.Holder, style)
 		l.addField("only", strings.Join(accessreport.Conditions{If: effect.If}.Phrases(), " and "))
 		for _, change := range mergeActions(effect.Changes) {
 			var names []string
 			for _, name := range change.Secrets {
-				names = append(names, format(name))
+				names = append(names, style.format(name))
 			}
 			if more := change.Total - len(names); more > 0 {
 				names = append(names, fmt.Sprintf("%d more", more))
