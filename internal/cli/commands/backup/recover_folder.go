@@ -26,6 +26,8 @@ type recoveredPath struct {
 	Error    string   `json:"error,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	Snapshot string   `json:"snapshot,omitempty"` // its URL, if a search chose it
+
+	isFromOlder bool // a newer snapshot had other paths to recover, but not this one
 }
 
 func (p *recoveredPath) text(format cli.NameFormat) string {
@@ -78,7 +80,7 @@ func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string
 	}
 
 	for i, name := range names {
-		line := recoveredPath{Path: s.target.Child(name).APIPath("data"), Snapshot: snapshotURL}
+		line := recoveredPath{Path: s.target.Child(name).APIPath("data"), Snapshot: snapshotURL, isFromOlder: s.isAtOlder}
 		if s.report.isSettled(line.Path) {
 			continue
 		}
@@ -112,6 +114,7 @@ func (s snapshotSearch) finishReport(stopped error) error {
 	}
 
 	printErr := s.call.Print(lines, func() string { return s.options.summary(counts) })
+	s.warnOfDeleted(lines, counts)
 	if err := errors.Join(printErr, stopped); err != nil {
 		return err
 	}

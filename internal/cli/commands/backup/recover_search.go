@@ -35,6 +35,7 @@ type snapshotSearch struct {
 	root           *api.Client // in the root namespace, which has the schedules
 	source, target cli.KVPath
 	report         folderReport // empty without -recursive
+	isAtOlder      bool         // set by recoverOlder
 }
 
 func (o *recoverOptions) newSearch(c *cli.Call, client *api.Client, source, target cli.KVPath) snapshotSearch {
@@ -248,6 +249,7 @@ func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnaps
 // It only reports the paths that are not safe to recover unasked. first is the plan that was already carried out.
 func (s snapshotSearch) recoverOlder(ctx context.Context, older []scheduledSnapshot, first recoveryPlan) error {
 	s.options.overwrite = false // or every secret that ever changed would lose its last change
+	s.isAtOlder = true
 	isKVMount := slices.Contains([]string{"kv", "generic", "cubbyhole"}, cli.MountType(ctx, s.client, s.target.APIPath("data")))
 
 	recoverOrReport := func(s snapshotSearch, ctx context.Context, snapshot scheduledSnapshot, plan recoveryPlan) error {
