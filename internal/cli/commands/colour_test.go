@@ -16,7 +16,8 @@ func TestReportsUseColour(t *testing.T) {
 		"GET kv/b":                        clitest.OK(`{"data":{"both":"2","new":"1"}}`),
 		"GET sys/doctor": clitest.OK(`{"data":{"status":"critical","summary":"Not safe.","checks":[
 			{"status":"ok","question":"Disks ok?"},
-			{"status":"critical","question":"Backups?","findings":[{"code":"c","severity":"warning","message":"Old.","fix":"a\u001b[2J"}]}]}}`),
+			{"status":"critical","question":"Backups?",
+				"findings":[{"code":"c","severity":"warning","message":"Old.","fix":"a\u001b[2J"}]}]}}`),
 	})
 	toEscapes := strings.NewReplacer("<red>", "\x1b[31m", "<green>", "\x1b[32m", "<yellow>", "\x1b[33m", "</>", "\x1b[0m")
 	toPlain := strings.NewReplacer("<red>", "", "<green>", "", "<yellow>", "", "</>", "")
