@@ -1,7 +1,7 @@
 // Package cli is the core of the command line: options, the client, prompts, output and errors. The commands are in commands/.
 // They follow Vault's documented CLI (https://developer.hashicorp.com/vault/docs/commands), so a script for one runs on the other.
 //
-// The CLI reaches a server only through the public API. Between commands, it keeps only the token file and the contexts.
+// The CLI reaches a server only through the public API. Between commands, it keeps only the token file, and the contexts with their logins.
 package cli
 
 import (

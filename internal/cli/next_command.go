@@ -12,7 +12,7 @@ func WithNextCommand(c *Call, err error, advice, command, path string, flags ...
 
 // NoteNextCommand writes advice, and a command for the user to run, to stderr.
 func (c *Call) NoteNextCommand(advice, command, path string, flags ...string) {
-	c.printMessage("", advice+"\n    "+c.nextCommand(command, path, flags))
+	c.printMessage(NoColour, advice+"\n    "+c.nextCommand(command, path, flags))
 }
 
 // nextCommand returns a command line for the same server and namespace. It leaves out -header and -mfa, which hold secrets.

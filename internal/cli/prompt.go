@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -24,6 +25,9 @@ func (c *Call) SecretInput(ctx context.Context, what string) (string, error) {
 	fmt.Fprintf(c.Stderr, "%s (will be hidden): ", what)
 	typed, err := c.ReadPassword(ctx)
 	fmt.Fprintln(c.Stderr)
+	if errors.Is(err, context.Canceled) {
+		return "", Usagef("Interrupted")
+	}
 	if err != nil {
 		return "", Usagef("Error reading the %s: %w", strings.ToLower(what), err)
 	}

@@ -1,13 +1,11 @@
 package login
 
 import (
-	"bufio"
 	"context"
 	"flag"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/vault/api"
 
@@ -129,26 +127,14 @@ func (l *logout) handleBatch(self ownToken) error {
 
 func (l *logout) confirmRoot(ctx context.Context) error {
 	const risk = "Its child tokens and leases would be revoked too, and generating another needs unseal or recovery keys."
-	if l.ReadPassword == nil || !l.ErrIsTerminal || l.Options.NonInteractive {
+	if !l.CanAsk() {
 		return cli.Usagef("This is a root token. %s To revoke it, add -force", risk)
 	}
 
-	fmt.Fprintf(l.Stderr, "This is a root token of %s.\n%s\nRevoke it? [y/N] ", l.client.Address(), risk)
-	typed := make(chan string, 1)
-	go func() { // a read of stdin cannot be canceled, so after a signal this runs until the process exits
-		line, _ := bufio.NewReader(l.Stdin).ReadString('\n')
-		typed <- strings.ToLower(strings.TrimSpace(line))
-	}()
-
-	select {
-	case reply := <-typed:
-		if reply == "y" || reply == "yes" {
-			return nil
-		}
-	case <-ctx.Done():
-		fmt.Fprintln(l.Stderr)
+	if l.Ask(ctx, fmt.Sprintf("This is a root token of %s.\n%s\nRevoke it? [y/N]", l.client.Address(), risk)) != cli.Yes {
+		return cli.Usagef("Nothing was revoked")
 	}
-	return cli.Usagef("Nothing was revoked")
+	return nil
 }
 
 // removeCopy removes the saved token, if it is the one in use.
