@@ -12,8 +12,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // Command is one row of the command table: a group (Sub), a command (Setup), the name of a Program, or of something
@@ -65,11 +63,7 @@ type Call struct {
 }
 
 // Given tells whether one of the flags stood on the command line, rather than having its default.
-func (c *Call) Given(names ...string) bool {
-	found := false
-	c.Flags.Visit(func(f *flag.Flag) { found = found || slices.Contains(names, f.Name) })
-	return found
-}
+func (c *Call) Given(names ...string) bool { return isGiven(c.Flags, names...) }
 
 // Request is an action that needs the client.
 type Request func(ctx context.Context, c *Call, client *api.Client) error
@@ -180,10 +174,8 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 		}
 	})
 
-	err := spelling.ParseFlags(flags, args)
-	if err == nil && !c.Verbatim {
-		err = c.readLateFlags(sys, flags, args, opts)
-	}
+	line := c.split(flags, args)
+	arguments, err := c.parse(sys, flags, line)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(sys.Stdout, c.commandHelp(path, own, standard))
 		return ExitOK
@@ -193,11 +185,11 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 	if err := checkRefused(flags); err != nil {
 		return Report(sys, err)
 	}
-	if err := c.checkArgs(flags.NArg(), path); err != nil {
+	if err := c.checkArgs(len(arguments), path); err != nil {
 		return Report(sys, err)
 	}
 	if c.Verbatim {
-		args = args[:len(args)-flags.NArg()]
+		args = args[:len(args)-len(arguments)]
 	}
 	if err := checkText(args); err != nil {
 		return Report(sys, err)
@@ -205,7 +197,7 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 	if err := opts.Check(c.Output); err != nil {
 		return Report(sys, err)
 	}
-	carried := &Call{Screen: Screen{sys, opts}, Words: strings.Fields(path), Args: flags.Args(), Flags: flags}
+	carried := &Call{Screen: Screen{sys, opts}, Words: strings.Fields(path), Args: arguments, Flags: flags}
 	stopStatus := ShowStatus(carried, c.Activity, c.Status)
 	carried.resolvePathArguments(ctx)
 	err = printInterceptedRequest(ctx, carried, body(ctx, carried))
@@ -249,54 +241,6 @@ func checkText(args []string) error {
 		return Usagef("The argument %q is not UTF-8: set your terminal to UTF-8, or save your script as UTF-8", arg)
 	}
 	return nil
-}
-
-// readLateFlags handles flags after the first argument. Like Vault, it applies only -h and -format=FORMAT, up to a "--", and leaves
-// all of them among the arguments, because a secret may have a key named "-format".
-func (c *Command) readLateFlags(sys IO, flags *flag.FlagSet, args []string, opts *Options) error {
-	late, first := LateFlags(flags, flags.Args()), len(args)-flags.NArg()
-	oneValue := false // scripts rely on getting it without quotes
-	flags.Visit(func(f *flag.Flag) { oneValue = oneValue || f.Name == "field" || f.Name == "token-only" })
-	for i, arg := range args {
-		if arg == "--" || c.Name == "ssh" { // the rest is for ssh
-			break
-		}
-		format, isFormat := LateFormat(arg)
-		switch {
-		case i < first:
-		case isHelp(arg):
-			return flag.ErrHelp
-		case isContextFlag(arg) && len(contextNames(sys)) > 0: // the command would run on the wrong server
-			return Usagef("Put -context before the first argument")
-		case isFormat && c.Output >= Formatted && !oneValue && !strings.EqualFold(format, "raw"):
-			opts.Format = format
-		}
-	}
-	if len(late) > 0 {
-		sys.Warn(fmt.Sprintf("WARNING! Flags go before the first argument. These flags are read as arguments: %s", strings.Join(late, " ")))
-	}
-	return nil
-}
-
-// LateFormat returns the format if arg is -format= with a valid one.
-func LateFormat(arg string) (string, bool) {
-	name, format, _ := strings.Cut(arg, "=")
-	return format, (name == "-format" || name == "--format") && isOutputFormat(format)
-}
-
-// LateFlags lists the arguments that look like one of the command's flags but stand behind a positional
-// argument, where they are taken as data. It names only flags the command knows: "-5" or a lone "-" is data.
-func LateFlags(flags *flag.FlagSet, args []string) []string {
-	var late []string
-	for _, arg := range args {
-		name, isFlag := strings.CutPrefix(arg, "-")
-		name = strings.TrimPrefix(name, "-")
-		name, _, _ = strings.Cut(name, "=")
-		if isFlag && flags.Lookup(name) != nil {
-			late = append(late, "-"+name) // without its value, which may be a secret
-		}
-	}
-	return late
 }
 
 func (c *Command) commandHelp(path string, own, standard *flag.FlagSet) string {

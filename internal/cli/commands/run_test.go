@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -47,11 +46,6 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"status", "-format=raw", "-address=" + server.URL}, 1, "", ""},
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
-		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These flags are read as arguments: -field\n"},
-		{[]string{"read", "-format=table", "secret/x", "--format=JSON"}, 0, `"a": "1"`, "-format\n"},
-		{[]string{"read", "secret/x", "-format=raw"}, 0, "Key ", "-format\n"},
-		{[]string{"read", "--", "secret/x", "-format=json"}, 0, "Key ", "-format\n"},
-		{[]string{"read", "secret/x", "-format=xml"}, 0, "Key ", "-format\n"},
 		{[]string{"kv", "put", "secret/x", "-h"}, 0, "Usage: vault kv put ", ""},
 		{[]string{"ssh", "-mode=OTP", "host", "df", "-h"}, 1, "", "-role is missing"},
 		{[]string{"server"}, 1, "", "This build does not include the server command.\n"},
@@ -245,28 +239,14 @@ func FuzzFlags(f *testing.F) {
 		// Whatever stands on the command line, reading it must not panic. This command takes no arguments.
 		term := clitest.NewTerminal(t, nil)
 		term.Env["VAULT_ADDR"] = "http://127.0.0.1:0"
-		if got := term.Run("version", "x", first, second); got.Code != cli.ExitUsage {
+		got := term.Run("version", "x", first, second)
+		if got.Code != cli.ExitUsage && !strings.HasPrefix(got.Stdout, "Usage:") {
 			t.Errorf("code %d for version x %q %q", got.Code, first, second)
 		}
 		var p cli.Pairs
 		if key, _, _ := strings.Cut(first, "="); p.Set(first) == nil && key == "" {
 			t.Errorf("pairs took %q", first)
 		}
-		_ = cli.LateFlags(testFlags(), []string{first, second})
 		_ = cli.Wrap(first+" "+second, 20)
 	})
-}
-
-func TestLateFlags(t *testing.T) {
-	got := cli.LateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
-	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
-		t.Errorf("late flags %q, want %q", got, want)
-	}
-}
-
-func testFlags() *flag.FlagSet {
-	f := flag.NewFlagSet("test", flag.ContinueOnError)
-	f.String("field", "", "")
-	f.Bool("detailed", false, "")
-	return f
 }

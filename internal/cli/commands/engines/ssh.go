@@ -21,7 +21,7 @@ import (
 func SSHCommand() *cli.Command {
 	return &cli.Command{
 		Name: "ssh", Synopsis: "Log in to a host over SSH",
-		Usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", Min: 1, Max: -1, Output: cli.Fielded,
+		Usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", Min: 1, Max: -1, Output: cli.Fielded, Verbatim: true,
 		Help: `
 Gets credentials from an SSH secrets engine, and logs in to a host with the local ssh client.
 All arguments after this command's own options are passed to ssh unchanged.
@@ -79,6 +79,8 @@ type sshLogin struct {
 type sshTarget struct{ user, host, port string }
 
 func (s *sshLogin) run(ctx context.Context, c *cli.Call) error {
+	c.WarnOfPassedFlags()
+
 	s.mode = strings.ToLower(s.mode)
 	var login func(context.Context, *cli.Call, *api.Client, sshTarget) error
 	switch s.mode {

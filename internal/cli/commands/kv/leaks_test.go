@@ -207,7 +207,7 @@ func (t *treeTest) failsWithoutASearch() {
 	t.put(treeData, "v2/a")
 	t.kv("leaks", 2, "Nothing to search")
 	t.leaksIncomplete("-stagd f", "-stagd")
-	t.leaksIncomplete("f -staged", "Flags go before")
+	t.leaksIncomplete("f -stagd", "Did you mean -staged?")
 	t.leaksIncomplete("-min-length=3 f", "-min-length")
 	t.leaksIncomplete("-path=v2/a -path=v2/typo f", "no secret at v2/typo")
 	t.leaksIncomplete("-path=sys/policy f", "not in a KV engine")

@@ -33,9 +33,6 @@ func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) e
 	if slices.Contains(c.Args, "") { // with -mount, an unset variable would select the whole engine
 		return cli.Usagef("A path is empty: name a secret or folder, such as secret/app")
 	}
-	if late := cli.LateFlags(c.Flags, c.Args); len(late) > 0 {
-		return cli.Usagef("%s is a flag: put it before the two paths", late[0])
-	}
 
 	var err error
 	p.call = c

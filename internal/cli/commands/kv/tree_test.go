@@ -325,7 +325,7 @@ func (t *treeTest) refusesBadArguments() {
 		"mv -recursive v1/a v1/a/b":       "overlap",
 		"mv -recursive v1/a v1":           "overlap",
 		"mv v1/a/ v1/b":                   "-recursive",
-		"mv -mount=v1 a -dry-run":         "is a flag",
+		"mv -mount=v1 a -dry-run":         "An argument is missing",
 		"mv -mount=v1 a/x ":               "empty",
 		"mv v1/a cubbyhole/a":             "not in a KV engine",
 		"cp sys/mounts v1/b":              "not in a KV engine",

@@ -68,7 +68,7 @@ func TestLogin(t *testing.T) {
 		{name: "token-only", args: []string{"-token-only", "-method=kubernetes", "role=app", "jwt=j"}, stdout: "hvs.new",
 			answers: map[string]clitest.Response{"PUT auth/kubernetes/login": clitest.OK(methodLogin)}, sent: `PUT auth/kubernetes/login {"jwt":"j","role":"app"}`},
 		{name: "format after the token", args: []string{"-field=token_accessor", "hvs.t", "-format=json"}, stdout: "acc-1",
-			stderr: "WARNING! Flags go before the first argument. These flags are read as arguments: -format\n", sent: "GET auth/token/lookup-self", kept: "hvs.t"},
+			sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "field", args: []string{"-field=token_accessor", "hvs.t"}, stdout: "acc-1", sent: "GET auth/token/lookup-self", kept: "hvs.t"},
 		{name: "method and path", args: []string{"-method=kubernetes", "-path=auth/prod/", "role=app", "jwt=j"}, stdout: stored + methodTable,
 			answers: map[string]clitest.Response{"PUT auth/prod/login": clitest.OK(methodLogin)}, sent: `PUT auth/prod/login {"jwt":"j","role":"app"}`, kept: "hvs.new"},

@@ -1,0 +1,181 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/usertext/spelling"
+)
+
+// A commandLine has the words after a command's name, sorted by their role.
+type commandLine struct {
+	early, late []flagWords // the flags before and after the first argument
+	args        []string
+	literal     []string // the arguments after "--", or those for another program
+	endsFlags   bool     // a further word would be literal
+}
+
+// flagWords are one flag, and its value if that is a separate word.
+type flagWords []string
+
+func (l commandLine) arguments() []string { return slices.Concat(l.args, l.literal) }
+
+// split sorts words. After the first argument, only a flag that the command has is a flag, because a key may start with a dash.
+func (c *Command) split(flags *flag.FlagSet, words []string) (line commandLine) {
+	for len(words) > 0 {
+		word := words[0]
+		if word == "--" {
+			line.literal, line.endsFlags = words[1:], true
+			break
+		}
+
+		known := lookupFlag(flags, word)
+		length := 1
+		if needsNextWord(known, word) {
+			length = min(2, len(words))
+		}
+
+		hasDash := strings.HasPrefix(word, "-") && word != "-"
+		switch {
+		case hasDash && len(line.args) == 0:
+			line.early = append(line.early, words[:length])
+		case c.Verbatim:
+			line.literal, line.endsFlags = words, true
+			return line
+		case known != nil || isHelp(word):
+			line.late = append(line.late, words[:length])
+		default:
+			line.args = append(line.args, word)
+		}
+		words = words[length:]
+	}
+	return line
+}
+
+// lookupFlag returns the flag that word names, as in "-name" or "--name=value", or nil.
+func lookupFlag(flags *flag.FlagSet, word string) *flag.Flag {
+	name, hasDash := strings.CutPrefix(word, "-")
+	if !hasDash {
+		return nil
+	}
+
+	name, _, _ = strings.Cut(strings.TrimPrefix(name, "-"), "=")
+	return flags.Lookup(name)
+}
+
+func needsNextWord(f *flag.Flag, word string) bool {
+	return f != nil && !isBoolFlag(f) && !strings.Contains(word, "=")
+}
+
+func isBoolFlag(f *flag.Flag) bool {
+	value, ok := f.Value.(interface{ IsBoolFlag() bool })
+	return ok && value.IsBoolFlag()
+}
+
+// parse sets the flags, wherever they stand, and returns the arguments.
+func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string, error) {
+	if err := spelling.ParseFlags(flags, slices.Concat(line.early...)); err != nil {
+		return nil, err
+	}
+
+	// Like Vault, releases printed the value in "read -field=a PATH -format=json" without quotes. Scripts rely on that.
+	ignoresLateFormat := c.Max < 0 && isGiven(flags, "field", "token-only")
+	for _, words := range line.late {
+		if _, isFormat := LateFormat(words[0]); isFormat && ignoresLateFormat {
+			continue
+		}
+		if err := spelling.ParseFlags(flags, words); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, arg := range line.args {
+		if err := checkMistypedFlag(sys, flags, arg); err != nil {
+			return nil, err
+		}
+	}
+	return line.arguments(), nil
+}
+
+// LateFormat returns the format if arg is -format= with a valid one.
+func LateFormat(arg string) (string, bool) {
+	name, format, _ := strings.Cut(arg, "=")
+	isFormatFlag := name == "-format" || name == "--format"
+	return format, isFormatFlag && isOutputFormat(format)
+}
+
+// checkMistypedFlag refuses an argument such as -cass=0, which would be written as data without the check that the user wanted.
+// A pair that only resembles a flag, such as --name=web, may well be data.
+func checkMistypedFlag(sys IO, flags *flag.FlagSet, arg string) error {
+	typed, _, isPair := strings.Cut(arg, "=")
+	name := strings.TrimLeft(typed, "-–—") // word processors replace hyphens with dashes
+	if name == typed || name == "" {
+		return nil
+	}
+
+	var names []string
+	for _, f := range visibleFlags(flags) {
+		names = append(names, f.Name)
+	}
+	similar := spelling.Closest(name, names)
+	if similar == nil {
+		return nil
+	}
+
+	question := "Did you mean -" + strings.Join(similar, " or -") + "?"
+	isTypo := slices.ContainsFunc(similar, func(flag string) bool { return isTypoOf(flag, strings.ToLower(name)) })
+	if isTypo || !isPair {
+		return fmt.Errorf("%s is not a flag of this command. %s If it is an argument, put \"--\" before it", VisibleName(typed), question)
+	}
+	if sys.ErrIsTerminal {
+		sys.Warn(fmt.Sprintf("WARNING! %s is not a flag of this command, so it is read as an argument. %s", VisibleName(typed), question))
+	}
+	return nil
+}
+
+// isTypoOf reports whether typed, which is similar to name, is unlikely to be a word of its own.
+func isTypoOf(name, typed string) bool {
+	const longName = 6 // two edits turn a shorter name into another word, such as "mfa" into "max"
+	if len(name) >= longName && !strings.Contains(name, typed) {
+		return true
+	}
+
+	for name != "" && typed != "" && name[0] == typed[0] {
+		name, typed = name[1:], typed[1:]
+	}
+	for name != "" && typed != "" && name[len(name)-1] == typed[len(typed)-1] {
+		name, typed = name[:len(name)-1], typed[:len(typed)-1]
+	}
+	isSwap := len(name) == 2 && typed == name[1:]+name[:1]
+	return isSwap || max(len(name), len(typed)) <= 1
+}
+
+// visibleFlags returns the flags that have a help text. Aliases and refused flags have none.
+func visibleFlags(flags *flag.FlagSet) (visible []*flag.Flag) {
+	flags.VisitAll(func(f *flag.Flag) {
+		if f.Usage != "" {
+			visible = append(visible, f)
+		}
+	})
+	return visible
+}
+
+func isGiven(flags *flag.FlagSet, names ...string) (found bool) {
+	flags.Visit(func(f *flag.Flag) { found = found || slices.Contains(names, f.Name) })
+	return found
+}
+
+// WarnOfPassedFlags names the command's own flags among the arguments that it passes to another program.
+func (c *Call) WarnOfPassedFlags() {
+	var names []string
+	for _, arg := range c.Args {
+		if f := lookupFlag(c.Flags, arg); f != nil {
+			names = append(names, "-"+f.Name) // without its value, which may be a secret
+		}
+	}
+	if len(names) > 0 {
+		c.Warn("WARNING! Flags go before the first argument. These flags are read as arguments: " + strings.Join(names, " "))
+	}
+}

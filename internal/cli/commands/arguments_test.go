@@ -1,0 +1,117 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/clitest"
+)
+
+func serveSecret(t *testing.T) *clitest.FakeServer {
+	mount := clitest.OK(`{"data":{"path":"secret/","type":"kv","options":{"version":"2"}}}`)
+	written := clitest.OK(`{"data":{"version":1,"name":"n"}}`)
+	return clitest.Serve(t, map[string]clitest.Response{
+		"GET sys/internal/ui/mounts/secret":   mount,
+		"GET sys/internal/ui/mounts/secret/x": mount,
+		"GET secret/data/x":                   clitest.OK(`{"data":{"data":{"a":"one"},"metadata":{"version":1}}}`),
+		"PUT secret/data/x":                   written,
+		"PUT secret/metadata/x":               written,
+		"PUT old/x":                           written,
+		"GET old/x":                           written,
+	})
+}
+
+func TestFlagsAfterArguments(t *testing.T) {
+	const withCAS = `PUT secret/data/x {"data":{"a":"1"},"options":{"cas":0}}`
+	for line, want := range map[string]string{
+		"kv put secret/x a=1 -cas=0":              withCAS,
+		"kv put secret/x a=1 --cas=0":             withCAS,
+		"kv put secret/x -cas 0 a=1":              withCAS,
+		"kv put -cas=7 x --mount secret - -cas 0": withCAS,
+		"kv put secret/x -non-interactive a=1":    `PUT secret/data/x {"data":{"a":"1"},"options":{}}`,
+		"kv put secret/x a=- -cas=0":              `PUT secret/data/x {"data":{"a":"{\"a\":\"1\"}"},"options":{"cas":0}}`,
+		"kv put secret/x -cas=0 -- -cas=1":        `PUT secret/data/x {"data":{"-cas":"1"},"options":{"cas":0}}`,
+		"kv put -- secret/x -cas=1 -cass=2":       `PUT secret/data/x {"data":{"-cas":"1","-cass":"2"},"options":{}}`,
+		"kv put secret/x --name=a -max=1 -Xmx=2":  `PUT secret/data/x {"data":{"--name":"a","-Xmx":"2","-max":"1"},"options":{}}`,
+		"kv metadata put secret/x -cas-required":  `PUT secret/metadata/x {"cas_required":true}`,
+		"write old/x a=1 -format=json":            `PUT old/x {"a":"1"}`,
+	} {
+		server := serveSecret(t)
+		term := clitest.NewTerminal(t, server)
+		term.Stdin = `{"a":"1"}`
+
+		got := term.Run(strings.Fields(line)...)
+		if got.Code != 0 || got.Stderr != "" {
+			t.Errorf("%s: %+v", line, got)
+		} else if sent := server.Last(); sent.Line+" "+sent.Body != want {
+			t.Errorf("%s sent %s %s, want %s", line, sent.Line, sent.Body, want)
+		}
+	}
+}
+
+func TestServerFlagsAfterArguments(t *testing.T) {
+	for _, command := range []string{"kv put secret/x a=1", "write old/x a=1"} {
+		exported, named := serveSecret(t), serveSecret(t)
+		got := clitest.NewTerminal(t, exported).Run(strings.Fields(command + " -namespace team -address=" + named.URL)...)
+		if got.Code != 0 || len(exported.Lines()) > 0 {
+			t.Fatalf("%s: %+v, and VAULT_ADDR received %q", command, got, exported.Lines())
+		}
+		if namespace := named.Last().Header.Get("X-Vault-Namespace"); namespace != "team" {
+			t.Errorf("%s wrote to the namespace %q", command, namespace)
+		}
+	}
+}
+
+func TestOutputFlagsAfterArguments(t *testing.T) {
+	term := clitest.NewTerminal(t, serveSecret(t))
+	for line, want := range map[string]string{
+		"kv get secret/x -field a":                 "one",
+		"kv get -field=a secret/x -format=json":    `"one"`,
+		"read -format=table old/x --format=JSON":   "{",
+		"read -field=name old/x -format=json":      "n",
+		"write -field=name old/x a=1 -format=json": "n",
+		"write old/x a=1 -output-curl-string":      "curl -X PUT",
+		"kv put secret/x -cass=0 -h":               "Usage: vault kv put",
+	} {
+		if got := term.Run(strings.Fields(line)...); got.Code != 0 || !strings.HasPrefix(got.Stdout, want) {
+			t.Errorf("%s: %+v, want %q", line, got, want)
+		}
+	}
+}
+
+func TestMistypedFlagSendsNothing(t *testing.T) {
+	for line, want := range map[string]string{
+		"kv put secret/x a=1 -cass=0":           "Did you mean -cas?",
+		"kv put secret/x a=1 -csa=0":            "Did you mean -cas?",
+		"kv put secret/x a=1 -CAS=0":            "Did you mean -cas?",
+		"kv put secret/x a=1 –cas=0":            "Did you mean -cas?",
+		"kv put secret/x a=1 -cas":              "needs an argument",
+		"kv mv -mount=secret x -dry-rum":        "Did you mean -dry-run?",
+		"kv mv -mount=secret x -dry":            "Did you mean -dry-run?",
+		"write old/x a=1 --namspce=long-secret": "Did you mean -namespace?",
+	} {
+		server := serveSecret(t)
+		got := clitest.NewTerminal(t, server).Run(strings.Fields(line)...)
+		if got.Code != 1 || !strings.Contains(got.Stderr, want) || strings.Contains(got.Stderr, "long-secret") {
+			t.Errorf("%s: %+v, want %q", line, got, want)
+		}
+		if sent := server.Lines(); len(sent) > 0 {
+			t.Errorf("%s sent %q", line, sent)
+		}
+	}
+}
+
+func TestDataThatResemblesAFlagWarnsOnATerminal(t *testing.T) {
+	term := clitest.NewTerminal(t, serveSecret(t))
+	term.ErrIsTTY = true
+	if got := term.Run("write", "old/x", "-addr=a"); got.Code != 0 || !strings.Contains(got.Stderr, "Did you mean -address?") {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestSSHKeepsItsArguments(t *testing.T) {
+	got := clitest.NewTerminal(t, nil).Run("ssh", "-mode=otp", "host", "-role=a")
+	if !strings.Contains(got.Stderr, "read as arguments: -role") || !strings.Contains(got.Stderr, "-role is missing") {
+		t.Errorf("%+v", got)
+	}
+}
