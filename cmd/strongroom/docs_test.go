@@ -29,9 +29,14 @@ var update = flag.Bool("update", false, "write the tables of docs/reference/comm
 // help is what a command prints for -h.
 func help(t *testing.T, command ...string) string {
 	t.Helper()
+	return run(t, append(slices.Clone(command), "-h")...)
+}
+
+func run(t *testing.T, args ...string) string {
+	t.Helper()
 	var out bytes.Buffer
 	none := func(string) (string, bool) { return "", false }
-	cli.Run(t.Context(), slices.Concat([]string{"vault"}, command, []string{"-h"}), cli.IO{Stdin: &out, Stdout: &out, Stderr: &out, LookupEnv: none}, commands.Table(cli.Build{}), map[string]cli.Program{
+	cli.Run(t.Context(), append([]string{"vault"}, args...), cli.IO{Stdin: &out, Stdout: &out, Stderr: &out, LookupEnv: none}, commands.Table(cli.Build{}), map[string]cli.Program{
 		"injector": func(ctx context.Context, args []string) int { return injector.Main(ctx, args, none, &out, &out) },
 		"agent":    func(ctx context.Context, args []string) int { return agent.Main(ctx, args, &out, &out) },
 		"proxy":    func(ctx context.Context, args []string) int { return agent.Proxy(ctx, args, &out, &out) },
@@ -94,7 +99,7 @@ func table(w io.Writer, all []option) {
 // command writes the row of a command, and those of its subcommands, and returns their own flags.
 func command(t *testing.T, w io.Writer, synopsis string, words ...string) []option {
 	text := help(t, words...)
-	own, _, _ := strings.Cut(text, "\nHTTP Options:")
+	own, _, _ := strings.Cut(text, "\nOutput Options:")
 	_, list, group := strings.Cut(text, "Subcommands:\n")
 	if words[len(words)-1] == "kubectl" {
 		list, group = text, true
@@ -126,7 +131,8 @@ func TestCommandsAreDocumented(t *testing.T) {
 		t.Fatalf("%s lacks the line %s", path, mark)
 	}
 	var shared, single, groups bytes.Buffer
-	_, standard, _ := strings.Cut(help(t, "read"), "\nHTTP Options:")
+	_, output, _ := strings.Cut(help(t, "read"), "\nOutput Options:")
+	standard := run(t, "help", "options") + output
 	fmt.Fprint(&shared, "\n## Common options\n\nCommands that send a request take these. Those that print data take `-field` and `-format`.\n\n| option | meaning |\n|---|---|\n")
 	for _, o := range options(standard, "") {
 		fmt.Fprintf(&shared, "| `%s` | %s |\n", o.flag, cell(o.text))

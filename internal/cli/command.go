@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -47,6 +46,7 @@ const (
 	Formatted                  // and -format
 	Fielded                    // and -field
 	EnvFormatted               // and -format=env
+	RawFormatted               // like Fielded, and -format=raw
 )
 
 // Call is one command under way.
@@ -96,88 +96,36 @@ func (c *Command) Find(args []string) (found *Command, words, rest []string) {
 	return c, nil, args
 }
 
-// rewriteHelp turns "help kv put" into "kv put -h". It drops a command's arguments, so that asking for help never runs the command.
-func (c *Command) rewriteHelp(args []string) []string {
-	if len(args) == 0 || args[0] != "help" {
-		return args
-	}
-	found, words, rest := c.Find(args[1:])
-	if found.Setup != nil || found.Program {
-		rest = nil
-	}
-	return slices.Concat(words, rest, []string{"-h"})
-}
+// declare returns all the command's flags, and the action that reads them. Its own flag takes precedence over a common one.
+func (c *Command) declare(opts *Options) (*flag.FlagSet, Action) {
+	flags := newFlagSet()
+	body := c.Setup(flags)
 
-func isHelp(arg string) bool {
-	return arg == "-h" || arg == "-help" || arg == "--help"
-}
-
-// group answers for a word that only holds commands: its help, on stdout if it was asked for.
-func (c *Command) group(sys IO, path string, args []string) int {
-	top := c.Name == ""
-	code, out := ExitUsage, sys.Stderr
-	switch {
-	case slices.ContainsFunc(args, isHelp) || top && slices.Contains(args, "help"):
-		code, out = ExitOK, sys.Stdout
-	case top:
-		code = ExitUnknown
-	}
-	if len(args) == 0 || args[0] == "help" || code == ExitOK && strings.HasPrefix(args[0], "-") {
-		fmt.Fprintln(out, c.groupHelp(path))
-	} else {
-		sys.Complain(c.unknownCommand(path, args))
-	}
-	return code
-}
-
-func (c *Command) groupHelp(path string) string {
-	var b strings.Builder
-	if c.Name == "" {
-		fmt.Fprintf(&b, "Usage: %s <command> [args]\n", path)
-	} else {
-		fmt.Fprintf(&b, "Usage: %s <subcommand> [options] [args]\n", path)
-	}
-	if c.Help != "" {
-		fmt.Fprintf(&b, "\n%s\n", indent(expand(c.Help, path)))
-	}
-	if c.Name != "" {
-		b.WriteString("\nSubcommands:\n")
-	}
-	width := 0
-	for _, sub := range c.Sub {
-		width = max(width, len(sub.Name))
-	}
-	for _, sub := range c.Sub {
-		if sub.Heading != "" {
-			fmt.Fprintf(&b, "\n%s:\n", sub.Heading)
-		}
-		if !sub.Absent {
-			fmt.Fprintf(&b, "    %-*s    %s\n", width, sub.Name, sub.Synopsis)
-		}
-	}
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// run parses the flags and arguments of one command and carries it out.
-func (c *Command) run(ctx context.Context, sys IO, path string, args []string) int {
-	flags := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	own := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	body := c.Setup(own)
-	opts := NewOptions(sys)
-	standard := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	opts.declare(standard, c.Output)
-	own.VisitAll(func(f *flag.Flag) { flags.Var(f.Value, f.Name, f.Usage) })
-	standard.VisitAll(func(f *flag.Flag) {
+	common := newFlagSet()
+	opts.declare(common, c.Output)
+	common.VisitAll(func(f *flag.Flag) {
 		if flags.Lookup(f.Name) == nil {
 			flags.Var(f.Value, f.Name, f.Usage)
 		}
 	})
+	return flags, body
+}
+
+func newFlagSet() *flag.FlagSet {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	return flags
+}
+
+// run parses the flags and arguments of one command and carries it out.
+func (c *Command) run(ctx context.Context, sys IO, path string, args []string) int {
+	opts := NewOptions(sys)
+	flags, body := c.declare(opts)
 
 	line := c.split(flags, args)
 	arguments, err := c.parse(sys, flags, line)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintln(sys.Stdout, c.commandHelp(path, own, standard))
+		fmt.Fprintln(sys.Stdout, c.commandHelp(path))
 		return ExitOK
 	} else if err != nil {
 		return Report(sys, Usagef("%w", err))
@@ -241,75 +189,6 @@ func checkText(args []string) error {
 		return Usagef("The argument %q is not UTF-8: set your terminal to UTF-8, or save your script as UTF-8", arg)
 	}
 	return nil
-}
-
-func (c *Command) commandHelp(path string, own, standard *flag.FlagSet) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s\n\n%s\n", strings.TrimSpace(path+" "+c.Usage), indent(expand(c.Help, path)))
-	helpFlags(&b, "Command Options", own, func(string) bool { return true })
-	helpFlags(&b, "HTTP Options", standard, func(name string) bool { return name != "format" && name != "field" })
-	helpFlags(&b, "Output Options", standard, func(name string) bool { return name == "format" || name == "field" })
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-func helpFlags(b *strings.Builder, title string, flags *flag.FlagSet, include func(name string) bool) {
-	flags.VisitAll(func(f *flag.Flag) {
-		if f.Usage == "" || !include(f.Name) { // an alias has no text of its own
-			return
-		}
-		if title != "" {
-			fmt.Fprintf(b, "\n%s:\n", title)
-			title = ""
-		}
-		kind, usage := flag.UnquoteUsage(f)
-		switch f.Value.(type) {
-		case *TTL, *LeaseTTL:
-			kind = "duration"
-		}
-		if kind != "" {
-			kind = "=<" + strings.ToLower(kind) + ">"
-		}
-		fmt.Fprintf(b, "\n  -%s%s\n", f.Name, kind)
-		for line := range strings.Lines(Wrap(usage, 72)) {
-			fmt.Fprintf(b, "      %s", line)
-		}
-		b.WriteString("\n")
-	})
-}
-
-func expand(text, path string) string {
-	program, _, _ := strings.Cut(path, " ")
-	return strings.NewReplacer("{cmd}", path, "{program}", program).Replace(strings.TrimSpace(text))
-}
-
-func indent(text string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		if line != "" {
-			lines[i] = "  " + line
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
-// Wrap breaks text at spaces so that no line is longer than width, unless one word is.
-func Wrap(text string, width int) string {
-	var b strings.Builder
-	column := 0
-	for _, word := range strings.Fields(text) {
-		switch {
-		case column == 0:
-		case column+1+len(word) > width:
-			b.WriteString("\n")
-			column = 0
-		default:
-			b.WriteString(" ")
-			column++
-		}
-		b.WriteString(word)
-		column += len(word)
-	}
-	return b.String()
 }
 
 // Absent is a command of Vault's that a later release brings: it is named, so that a script that uses it

@@ -2,348 +2,229 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-
-	"github.com/hashicorp/vault/api"
 )
 
-// completePatience bounds what a person who has pressed the tabulator waits for a server.
-const completePatience = 2 * time.Second
+// completeTimeout limits how long a person who has pressed Tab waits for a server.
+const completeTimeout = 2 * time.Second
 
-// complete prints what the last word of a command line may become, one a line, as shells ask by COMP_LINE. It never complains: a shell would
-// print that into what is being typed.
-func complete(ctx context.Context, sys IO, root *Command, line string, asked []string) int {
-	if at, err := strconv.Atoi(sys.Env("COMP_POINT")); err == nil && at >= 0 && at < len(line) {
-		line = line[:at]
+// A candidate is a word that may stand at the cursor.
+type candidate struct{ word, description string }
+
+// A completion has the candidates, or leaves it to the shell to list files.
+type completion struct {
+	candidates []candidate
+	files      bool
+}
+
+func completionOf(words []string) (c completion) {
+	for _, word := range words {
+		c.candidates = append(c.candidates, candidate{word: word})
 	}
-	words := strings.Fields(line)
-	if len(words) == 0 {
+	return c
+}
+
+// complete prints what the last word of a command line may become. It prints no errors, which would appear in the line being typed.
+func complete(ctx context.Context, sys IO, root *Command, text string, shellArgs []string) int {
+	ctx, cancel := context.WithTimeout(ctx, completeTimeout)
+	defer cancel()
+
+	sys.Stderr = io.Discard
+	line := readShellLine(sys, text)
+	if len(line.words) == 0 {
 		return ExitOK
 	}
-	last := ""
-	if !strings.HasSuffix(line, " ") {
-		words, last = words[:len(words)-1], words[len(words)-1]
-	}
-	if len(words) == 0 {
-		return ExitOK
-	}
-	if len(words) > 1 && words[1] == "help" {
-		words = words[1:]
-	}
-	found, path, rest := root.Find(words[1:])
-	there := "" // what of last the shell leaves alone: bash parts words at = too, and says by its second argument which part it means
-	if len(asked) == 3 && strings.HasSuffix(last, asked[1]) {
-		there = strings.TrimSuffix(last, asked[1])
-	}
-	for _, candidate := range found.candidates(ctx, sys, path, rest, last) {
-		if strings.HasPrefix(candidate, last) {
-			fmt.Fprintln(sys.Stdout, strings.TrimPrefix(candidate, there))
-		}
-	}
+
+	result := root.completeWord(ctx, sys, line.words[1:], line.last)
+	result.candidates = slices.DeleteFunc(result.candidates, func(c candidate) bool {
+		// No quoting keeps a tab or a newline intact in every shell.
+		hasControl := strings.ContainsAny(c.word, "\t\n") || strings.ContainsFunc(c.word, IsInvisible)
+		return hasControl || !strings.HasPrefix(c.word, line.last)
+	})
+	printCompletion(sys, line, shellArgs, result)
 	return ExitOK
 }
 
-// candidates are what may stand at the place of last: commands, flags, values of a flag, or names that the server knows.
-func (c *Command) candidates(ctx context.Context, sys IO, path, before []string, last string) []string {
-	if c.Setup == nil {
-		if len(before) > 0 {
-			return nil
-		}
-		return c.subNames()
+// completeWord returns the candidates for last, which follows words. They need not start with it.
+func (c *Command) completeWord(ctx context.Context, sys IO, words []string, last string) completion {
+	if len(words) > 0 && words[0] == "help" {
+		return c.completeHelpTopic(words[1:])
 	}
-	flags := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	c.Setup(flags)
-	standard := flag.NewFlagSet(c.Name, flag.ContinueOnError)
+
+	found, path, rest := c.Find(words)
+	switch {
+	case found.Setup != nil:
+		return found.completeCall(ctx, sys, path, rest, last)
+	case len(rest) == 0 && !strings.HasPrefix(last, "-"):
+		return found.completeSubcommand()
+	}
+	return completion{files: found.Program} // its flags are not known here
+}
+
+func (c *Command) completeHelpTopic(words []string) completion {
+	found, _, rest := c.Find(words)
+	if len(rest) > 0 {
+		return completion{}
+	}
+
+	result := found.completeSubcommand()
+	if found == c {
+		result.candidates = append(result.candidates, candidate{optionsTopic, "List the options that commands share"})
+	}
+	return result
+}
+
+func (c *Command) completeSubcommand() (result completion) {
+	for _, sub := range c.Sub {
+		if !sub.Absent {
+			result.candidates = append(result.candidates, candidate{sub.Name, sub.Synopsis})
+		}
+	}
+	return result
+}
+
+// completeCall completes a flag, a flag's value or an argument.
+func (c *Command) completeCall(ctx context.Context, sys IO, path, before []string, last string) completion {
 	opts := NewOptions(sys)
-	opts.declare(standard, c.Output)
-	if strings.HasPrefix(last, "-") {
-		if name, _, ok := strings.Cut(last, "="); ok {
-			return Prefixed(name+"=", flagValues(sys, strings.TrimLeft(name, "-")))
-		}
-		var names []string
-		note := func(f *flag.Flag) { names = append(names, "-"+f.Name) }
-		flags.VisitAll(note)
-		standard.VisitAll(note)
-		slices.Sort(names)
-		return slices.Compact(names)
-	}
-	if len(before) > 0 {
-		if name := strings.TrimLeft(before[len(before)-1], "-"); name != before[len(before)-1] {
-			if values := flagValues(sys, name); values != nil {
-				return values
-			}
+	flags, _ := c.declare(opts)
+	line := c.split(flags, before)
+	call := &Call{Screen: Screen{sys, opts}, Words: append([]string{"vault"}, path...), Args: line.arguments(), Flags: flags}
+
+	var needsValue *flag.Flag
+	for _, words := range slices.Concat(line.early, line.late) {
+		f := lookupFlag(flags, words[0])
+		if len(words) == 1 && needsNextWord(f, words[0]) {
+			needsValue = f
+		} else if f != nil && selectsNames(f.Name) {
+			_ = flags.Parse(words) // the command reports a bad value
 		}
 	}
-	switch command := strings.Join(path, " "); {
-	case command == "completion":
-		return SortedKeys(completionScripts("", ""))
-	case command == "context use":
-		return flagValues(sys, "context")
-	case command == "context delete":
-		return contextNames(sys)
-	case command == "policy write" && len(before) > 0 && !strings.HasPrefix(before[len(before)-1], "-"):
-		return nil // the shell completes the file name
-	case command == "kv leaks" && !endsWith(before, "-path"):
-		return nil // likewise
+
+	switch {
+	case needsValue != nil:
+		return completeValue(ctx, call, needsValue, last)
+	case line.endsFlags:
+		return c.completeArgument(ctx, call, last)
+	case strings.HasPrefix(last, "-"):
+		return completeFlag(ctx, call, last)
 	}
-	ctx, cancel := context.WithTimeout(ctx, completePatience)
-	defer cancel()
-	quiet := sys
-	quiet.Stderr = io.Discard
-	opts.Context = typedContext(before)
-	client, err := (&Call{Screen: Screen{quiet, opts}, Words: []string{"vault"}, Flags: standard}).Client()
-	if err != nil || opts.Address == "" {
+
+	result := c.completeArgument(ctx, call, last)
+	// The command would read a name such as "-address=x" as a flag.
+	result.candidates = slices.DeleteFunc(result.candidates, func(c candidate) bool { return strings.HasPrefix(c.word, "-") })
+	return result
+}
+
+// selectsNames reports whether a flag says where to look for names.
+func selectsNames(flag string) bool {
+	return slices.Contains(append(serverFlags(), "context", "header", "mount"), flag)
+}
+
+// completeFlag completes "-name" or "-name=value", with one dash or two.
+func completeFlag(ctx context.Context, call *Call, last string) (result completion) {
+	if name, value, hasValue := strings.Cut(last, "="); hasValue {
+		f := lookupFlag(call.Flags, name)
+		if f == nil {
+			return completion{}
+		}
+
+		result = completeValue(ctx, call, f, value)
+		for i := range result.candidates {
+			result.candidates[i].word = name + "=" + result.candidates[i].word
+		}
+		return result
+	}
+
+	dashes := "-"
+	if strings.HasPrefix(last, "--") {
+		dashes = "--"
+	}
+	for _, f := range visibleFlags(call.Flags) {
+		_, usage := describeFlag(f)
+		sentence, _, _ := strings.Cut(usage, ". ")
+		result.candidates = append(result.candidates, candidate{dashes + f.Name, strings.TrimSuffix(sentence, ".")})
+	}
+	result.candidates = append(result.candidates, candidate{dashes + "help", "Explain this command"})
+	return result
+}
+
+func completeValue(ctx context.Context, call *Call, f *flag.Flag, typed string) completion {
+	if f.Usage == "" {
+		return completion{}
+	}
+	if value, ok := f.Value.(offeringValue); ok {
+		return completionOf(value.source(ctx, call, typed))
+	}
+	if isBoolFlag(f) {
+		return completionOf([]string{"true", "false"})
+	}
+
+	kind, _ := describeFlag(f)
+	isFile := slices.Contains([]string{"file", "files", "directory", "path", "command"}, kind)
+	return completion{files: isFile || strings.HasPrefix(typed, "@")}
+}
+
+func (c *Command) completeArgument(ctx context.Context, call *Call, typed string) completion {
+	index := len(call.Args)
+	if c.Max >= 0 && index >= c.Max {
+		return completion{}
+	}
+
+	sources := argumentSources(strings.Join(call.Words[1:], " "))
+	switch {
+	case index < len(sources):
+		return completionOf(sources[index](ctx, call, typed))
+	case len(sources) > 0 && c.Max < 0: // the rest is data, such as key=@file
+		return completion{files: strings.HasPrefix(typed, "@") || strings.Contains(typed, "=@")}
+	}
+	return completion{files: true}
+}
+
+// argumentSources returns a source for each of a command's first arguments.
+func argumentSources(command string) []Source {
+	switch command {
+	case "completion":
+		return []Source{fixed(SortedKeys(completionScripts())...)}
+	case "context use":
+		return []Source{selectableContexts}
+	case "context delete":
+		return []Source{savedContexts}
+	case "policy read", "policy delete", "policy write":
+		return []Source{Policies}
+	case "plugin list", "plugin info", "plugin register", "plugin deregister":
+		return []Source{fixed("auth", "database", "secret"), fixed()}
+
+	case "secrets enable":
+		return []Source{fixed(strings.Split(EngineTypes, ", ")...)}
+	case "auth enable":
+		return []Source{fixed(strings.Split(AuthTypes, ", ")...)}
+	case "audit enable":
+		return []Source{fixed(strings.Split(AuditTypes, ", ")...)}
+	case "secrets disable", "secrets tune", "secrets move":
+		return []Source{engineMounts, fixed()}
+	case "auth disable", "auth tune", "auth move", "auth help":
+		return []Source{authMounts, fixed()}
+
+	case "read", "write", "list", "delete", "patch", "scan", "path-help":
+		return []Source{apiPaths}
+	case "recover", "policy who", "policy explain":
+		return []Source{KVPaths}
+	case "kv leaks":
 		return nil
+	case "kv enable-versioning":
+		return []Source{KVMounts}
+	case "kv cp", "kv mv", "kv diff":
+		return []Source{KVPaths, KVPaths}
+	case "kv search":
+		return []Source{fixed(), KVPaths}
 	}
-	client.SetMaxRetries(0)
-	return known(ctx, client, strings.Join(path, " "), last)
-}
 
-// typedContext returns the value of the last -context among words.
-func typedContext(words []string) (name string) {
-	for i, word := range words {
-		if !isContextFlag(word) {
-			continue
-		}
-
-		_, value, hasValue := strings.Cut(word, "=")
-		if !hasValue && i+1 < len(words) {
-			value = words[i+1]
-		}
-		name = strings.Trim(value, `"'`)
-	}
-	return name
-}
-
-func isContextFlag(arg string) bool {
-	name, _, _ := strings.Cut(arg, "=")
-	return name == "-context" || name == "--context"
-}
-
-func contextNames(sys IO) []string {
-	file, err := sys.ContextDir().Load()
-	if err != nil {
-		return nil
-	}
-	return SortedKeys(file.Contexts)
-}
-
-func flagValues(sys IO, name string) []string {
-	switch name {
-	case "context":
-		return append(contextNames(sys), NoContext)
-	case "format":
-		return []string{"json", "pretty", "table", "yaml"}
-	case "method":
-		return []string{"approle", "cert", "jwt", "kubernetes", "oidc", "patch", "rw", "token", "userpass"}
-	case "log-level":
-		return []string{"trace", "debug", "info", "warn", "error"}
-	case "type":
-		return []string{"batch", "service"}
-	case "target":
-		return DebugTargets()
+	if strings.HasPrefix(command, "kv ") {
+		return []Source{KVPaths}
 	}
 	return nil
 }
-
-// known are names of the server's that complete last in a command.
-func known(ctx context.Context, client *api.Client, command, last string) []string {
-	folder := last[:strings.LastIndex(last, "/")+1]
-	switch first, second, _ := strings.Cut(command, " "); first {
-	case "policy":
-		if second == "read" || second == "delete" || second == "write" {
-			names, _ := client.Sys().ListPoliciesWithContext(ctx)
-			return names
-		}
-	case "secrets":
-		if second == "disable" || second == "tune" || second == "move" {
-			return mountNames(ctx, client, "secret", "")
-		}
-	case "auth":
-		if second == "disable" || second == "tune" || second == "move" || second == "help" {
-			return mountNames(ctx, client, "auth", "")
-		}
-	case "kv", "read", "write", "list", "delete", "patch", "scan", "path-help":
-		if folder == "" || folder == "auth/" {
-			return append(mountNames(ctx, client, "secret", ""), mountNames(ctx, client, "auth", "auth/")...)
-		}
-		path := CleanPath(folder)
-		if first == "kv" {
-			target, err := ResolveKV(ctx, &Call{}, client, "", path)
-			if err != nil {
-				return nil
-			}
-			path = target.APIPath("metadata")
-		}
-		secret, err := client.Logical().ListWithContext(ctx, path)
-		if err != nil || secret == nil {
-			return nil
-		}
-		return Prefixed(folder, Strings(secret.Data["keys"]))
-	}
-	return nil
-}
-
-// mountNames are the paths of the mounts of a kind that the token may know of.
-func mountNames(ctx context.Context, client *api.Client, kind, prefix string) []string {
-	secret, err := client.Logical().ReadWithContext(ctx, "sys/internal/ui/mounts")
-	if err != nil || secret == nil {
-		return nil
-	}
-	mounts, _ := secret.Data[kind].(map[string]any)
-	return Prefixed(prefix, SortedKeys(mounts))
-}
-
-func CompletionCommand() *Command {
-	return &Command{
-		Name: "completion", Synopsis: "Print a shell's tab completion script",
-		Usage: "bash|zsh|fish", Min: 1, Max: 1, Output: Local,
-		Help: `
-Prints a script that completes commands, flags and paths. Load it in your shell's startup file:
-
-    source <({cmd} bash)    # ~/.bashrc
-    source <({cmd} zsh)     # ~/.zshrc
-    {cmd} fish | source     # ~/.config/fish/config.fish`,
-		Setup: func(*flag.FlagSet) Action {
-			return func(_ context.Context, c *Call) error {
-				program := c.Words[0]
-
-				// The shell finds the binary in PATH, so a saved script still works after the binary has moved.
-				script, ok := completionScripts(program, program)[c.Args[0]]
-				if !ok {
-					return Usagef("Unsupported shell: use bash, zsh or fish")
-				}
-				switch c.Args[0] {
-				case "bash":
-					script = fmt.Sprintf(bashCompletion, program)
-				case "zsh":
-					script = strings.Replace(script, " -C ", " -o default -C ", 1) // falls back to file names
-					c.Println("(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }")
-				}
-				c.Println(script)
-				return nil
-			}
-		},
-	}
-}
-
-// bashCompletion falls back to file names, and adds no space after a folder, which "complete -C" cannot do.
-const bashCompletion = `__complete_%[1]s() {
-    mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} %[1]s "$@")
-    [[ ${COMPREPLY-} != */ ]] || compopt -o nospace
-}
-complete -o default -F __complete_%[1]s %[1]s`
-
-// completionScripts make each shell run binary to complete program. -autocomplete-uninstall must find the lines that earlier releases installed.
-func completionScripts(binary, program string) map[string]string {
-	return map[string]string{
-		"bash": "complete -C " + ShellQuote(binary) + " " + program,
-		"zsh":  "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + ShellQuote(binary) + " " + program,
-		"fish": "function __complete_" + program + "\n    set -lx COMP_LINE (commandline -cp)\n    test -z (commandline -ct)\n    and set COMP_LINE \"$COMP_LINE \"\n    " +
-			ShellQuote(binary) + " | string match '*'\n    or __fish_complete_path (commandline -ct)\nend\ncomplete -f -c " + program + " -a \"(__complete_" + program + ")\"",
-	}
-}
-
-// installCompletion adds the lines that make shells ask this program to their start-up files, or takes them out again. A shell that has no
-// such file is not used here.
-func installCompletion(sys IO, program string, install bool) error {
-	home := sys.Env("HOME")
-	if home == "" {
-		return Usagef("Error finding the shell startup files: HOME is not set")
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return Usagef("Error finding the path of this binary: %w", err)
-	}
-	done, scripts := 0, completionScripts(self, program)
-	for _, shell := range []struct{ file, line string }{{".bashrc", scripts["bash"]}, {".bash_profile", scripts["bash"]}, {".zshrc", scripts["zsh"]}} {
-		changed, err := editLine(filepath.Join(home, shell.file), shell.line, install)
-		if err != nil {
-			return Usagef("Error changing %s: %w", shell.file, err)
-		}
-		if changed {
-			done++
-		}
-	}
-	changed, err := fishCompletion(home, scripts["fish"], program, install)
-	if err != nil {
-		return Usagef("Error changing fish's completions: %w", err)
-	}
-	if changed {
-		done++
-	}
-	if done == 0 && install {
-		return Usagef("Nothing was installed: completion is already set up, or there is no ~/.bashrc, ~/.bash_profile, ~/.zshrc or ~/.config/fish")
-	}
-	return nil
-}
-
-// editLine has line in a file that is there, once, or not at all, and says whether that was news.
-func editLine(path, line string, want bool) (changed bool, err error) {
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	lines := strings.Split(string(text), "\n")
-	if has := slices.Contains(lines, line); has == want {
-		return false, nil
-	}
-	if !want {
-		lines = slices.DeleteFunc(lines, func(l string) bool { return l == line })
-		return true, os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o644) //nolint:gosec // it exists, and keeps its mode
-	}
-	end := ""
-	if len(text) > 0 && text[len(text)-1] != '\n' {
-		end = "\n"
-	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return false, err
-	}
-	_, err = file.WriteString(end + line + "\n")
-	return true, errors.Join(err, file.Close())
-}
-
-// fishCompletion is the same for fish, which has a folder of files for it.
-func fishCompletion(home, script, program string, install bool) (changed bool, err error) {
-	dir := filepath.Join(home, ".config", "fish")
-	if _, err := os.Stat(dir); err != nil {
-		return false, nil
-	}
-	dir = filepath.Join(dir, "completions")
-	path := filepath.Join(dir, program+".fish")
-	if !install {
-		err := os.Remove(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			return false, nil
-		}
-		return err == nil, err
-	}
-	if _, err := os.Stat(path); err == nil {
-		return false, nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return false, err
-	}
-	return true, os.WriteFile(path, []byte(script+"\n"), 0o644)
-}
-
-// DebugTargets are what `debug` can collect.
-func DebugTargets() []string {
-	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
-}
-
-func endsWith(words []string, word string) bool { return len(words) > 0 && words[len(words)-1] == word }

@@ -11,6 +11,7 @@ import (
 func MountFlag(f *flag.FlagSet, mount *string) {
 	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted. The argument is then the secret's path within that mount. "+
 		"Without this flag, the argument is the mount path followed by the secret's path.")
+	OfferFrom(f, "mount", KVMounts)
 }
 
 // KVPath is a secret or folder in a KV engine.

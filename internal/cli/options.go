@@ -107,11 +107,27 @@ func (o *Options) declare(f *flag.FlagSet, kind output) {
 	f.BoolVar(&o.Curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
 	f.BoolVar(&o.Policy, "output-policy", false, "Instead of sending the request, print the policy that it needs.")
 	f.BoolVar(&o.NonInteractive, "non-interactive", false, "Never prompt or pause on the terminal. The command fails if it needs a value that you did not pass.")
-	if kind >= Formatted {
-		f.StringVar(&o.Format, "format", o.Format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" or \"raw\" (VAULT_FORMAT). \"pretty\" is the same as \"table\". Only the read command supports \"raw\".")
+	OfferFrom(f, "context", selectableContexts)
+	o.declareOutput(f, kind)
+}
+
+// formats returns the values of -format that a command supports.
+func (kind output) formats() []string {
+	formats := []string{"table", "json", "yaml", "pretty"}
+	switch kind {
+	case EnvFormatted:
+		return append(formats, "env")
+	case RawFormatted:
+		return append(formats, "raw")
 	}
-	if kind == EnvFormatted {
-		f.Lookup("format").Usage += " This command also supports \"env\"."
+	return formats
+}
+
+func (o *Options) declareOutput(f *flag.FlagSet, kind output) {
+	if kind >= Formatted {
+		f.StringVar(&o.Format, "format", o.Format,
+			"Output format: "+strings.Join(kind.formats(), ", ")+" (VAULT_FORMAT). \"pretty\" is the same as \"table\".")
+		Offer(f, "format", kind.formats()...)
 	}
 	if kind >= Fielded {
 		f.StringVar(&o.Field, "field", "", "Print only this field. No newline is added unless stdout is a terminal.")
@@ -124,9 +140,9 @@ func (o *Options) Check(kind output) error {
 		return Usagef("This command sends no request: leave out -output-curl-string and -output-policy")
 	}
 	o.Format = strings.ToLower(o.Format)
-	isEnv := kind == EnvFormatted && o.Format == "env"
-	if kind >= Formatted && !isOutputFormat(o.Format) && !isEnv {
-		return Usagef("Invalid output format: %s (valid: table, json, yaml, pretty, raw)", o.Format)
+	isKnown := isOutputFormat(o.Format) || slices.Contains(kind.formats(), o.Format)
+	if kind >= Formatted && !isKnown {
+		return Usagef("Invalid output format: %s (valid: %s)", o.Format, strings.Join(kind.formats(), ", "))
 	}
 	switch {
 	case kind < Formatted:

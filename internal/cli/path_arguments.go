@@ -59,7 +59,7 @@ func (c *Call) resolvePathArguments(ctx context.Context) {
 			}
 		}
 	case "agent generate-config":
-		paths := *c.Flags.Lookup("path").Value.(*Values)
+		paths := *declaredValue(c.Flags.Lookup("path")).(*Values)
 		for i := range paths {
 			paths[i] = c.ResolveSecretPath(ctx, paths[i])
 		}

@@ -110,13 +110,16 @@ const (
 	AuditTypes  = "file, http, socket, syslog"
 )
 
+// LoginMethods returns the built-in values of "login -method".
+func LoginMethods() []string { return strings.Split(AuthTypes+", token", ", ") }
+
 // SuggestMethod adds a suggestion to a refused login. The server does not tell an anonymous client whether the method exists.
 func SuggestMethod(err error, typed string) error {
 	if _, refused := errors.AsType[*api.ResponseError](err); !refused {
 		return err
 	}
 
-	meant := similarNames(typed, strings.Split(AuthTypes+", token", ", "))
+	meant := similarNames(typed, LoginMethods())
 	if meant == nil || slices.Contains(meant, typed) {
 		return err
 	}

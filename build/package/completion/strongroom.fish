@@ -1,8 +1,3 @@
-# Completion for fish. The binary prints the completions, one per line.
-function __complete_strongroom
-    set -lx COMP_LINE (string join ' ' -- (commandline -opc) (commandline -ct))
-    set -l program (commandline -opc)[1]
-    command $program 2>/dev/null
-end
-complete -f -c strongroom -a "(__complete_strongroom)"
+# Completion for fish. The binary prints the script.
+strongroom completion fish | source
 complete -f -c vault -a "(__complete_strongroom)"

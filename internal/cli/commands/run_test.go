@@ -42,7 +42,7 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"list", "a", "b"}, 1, "", "Too many arguments. Usage: vault list [options] PATH\n"},
 		{[]string{"policy", "write", "x"}, 1, "", "An argument is missing. Usage: vault policy write [options] NAME PATH\n"},
 		{[]string{"status", "-bogus"}, 1, "", "flag provided but not defined: -bogus\n"},
-		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty, raw)\n"},
+		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty)\n"},
 		{[]string{"status", "-format=raw", "-address=" + server.URL}, 1, "", ""},
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
@@ -100,14 +100,25 @@ func TestEveryCommandHasHelp(t *testing.T) {
 				t.Errorf("%q -h: long line %q", path, line)
 			}
 		}
-		if c.Setup != nil && c.Output >= cli.Plain && !strings.Contains(got.Stdout, "-address=") {
-			t.Errorf("%q -h does not show the HTTP flags", path)
+		if c.Setup != nil && c.Output >= cli.Plain && !strings.Contains(got.Stdout, "vault help options") {
+			t.Errorf("%q -h does not point to the common options", path)
 		}
 		for _, sub := range c.Sub {
 			visit(sub, append(slices.Clone(path), sub.Name))
 		}
 	}
 	visit(Table(cli.Build{}), nil)
+}
+
+func TestCommonOptionsAreListedOnce(t *testing.T) {
+	term := clitest.NewTerminal(t, nil)
+	own, common := term.Run("kv", "put", "-h").Stdout, term.Run("help", "options").Stdout
+	for name, isCommon := range map[string]bool{"cas": false, "format": false, "field": false, "address": true, "wrap-ttl": true} {
+		entry := "\n  -" + name + "="
+		if strings.Contains(common, entry) != isCommon || strings.Contains(own, entry) == isCommon {
+			t.Errorf("-%s is in the wrong help:\n%s\n%s", name, own, common)
+		}
+	}
 }
 
 func TestColours(t *testing.T) {

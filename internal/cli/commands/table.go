@@ -18,6 +18,7 @@ import (
 
 const rootHelp = `
 Store, issue and revoke secrets with a Strongroom server. "{program} help COMMAND" explains a command.
+"{program} help options" lists the options that commands share.
 
 To start, set VAULT_ADDR to your server's address, and run "{program} login".
 If you have no server yet, "{program} server -dev" starts one to try out.`

@@ -19,14 +19,18 @@ var (
 	}
 )
 
-var listedFlag = regexp.MustCompile(`(?m)^  (-\w[\w-]*)`)
+var (
+	listedFlag = regexp.MustCompile(`(?m)^  (-\w[\w-]*)`)
+	shortForm  = regexp.MustCompile(`short\s+form\s+is\s+(-\w+)`)
+)
 
 // A discovery finds the commands and flags of one release.
 type discovery struct {
 	*sandbox
-	shared []string // the flags of plainCommand
-	names  []string // their names, with the refused ones
-	found  func(command string, facts []string)
+	recorded recording // what -record found before
+	shared   []string  // the flags of plainCommand
+	names    []string  // their names, with the refused ones
+	found    func(command string, facts []string)
 }
 
 func recordFlags(t *testing.T) {
@@ -35,8 +39,8 @@ func recordFlags(t *testing.T) {
 
 	for _, release := range former.Releases() {
 		t.Run(release, func(t *testing.T) {
-			d := &discovery{sandbox: releasedSandbox(t, release)}
-			d.names = d.complete(t, plainCommand+" -")
+			d := &discovery{sandbox: releasedSandbox(t, release), recorded: loadRecording(t, "flags")}
+			d.names = d.flagNames(t, plainCommand)
 			d.shared = d.acceptedFlags(t, plainCommand, d.names)
 			d.found = func(command string, facts []string) {
 				mu.Lock()
@@ -55,7 +59,26 @@ func recordFlags(t *testing.T) {
 	released.save(t, "flags")
 }
 
-// complete returns the shell completions of a line. Unlike the help, they include hidden flags and aliases.
+// flagNames returns the flags that a command may have, or nil if it completes none.
+// Only the first releases complete hidden flags and aliases, so it adds those from the help and the recording.
+func (d *discovery) flagNames(t *testing.T, command string) []string {
+	names := d.complete(t, command+" -")
+	if len(names) == 0 {
+		return nil
+	}
+
+	names = slices.Concat(names, d.names, allMatches(shortForm, d.run(t, command, "-h").output()))
+	for _, facts := range d.recorded[command] {
+		for _, fact := range facts {
+			if strings.HasPrefix(fact, "-") {
+				names = append(names, flagName(fact))
+			}
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "-help" })
+}
+
+// complete returns the shell completions of a line.
 func (d *discovery) complete(t *testing.T, line string) []string {
 	if strings.HasPrefix(line, "strongroom-operator") {
 		return nil
@@ -64,7 +87,7 @@ func (d *discovery) complete(t *testing.T, line string) []string {
 }
 
 func (d *discovery) visit(t *testing.T, command string) {
-	names := d.complete(t, command+" -")
+	names := d.flagNames(t, command)
 	if len(names) == 0 { // a group, or a command with its own parser
 		help := d.run(t, command, "-h").output()
 		names = append(allMatches(listedFlag, help), d.names...)

@@ -46,6 +46,8 @@ namespace. If a node cannot be searched, the command names it above the results,
 				"request_id": f.String("request-id", "", "Print only records with this request ID."),
 				"type":       f.String("type", "response", "Type of the records: request or response. Pass an empty string for both."),
 			}
+			cli.Offer(f, "operation", "create", "read", "update", "delete", "list", "patch", "scan", "subscribe", "recover")
+			cli.Offer(f, "type", "request", "response")
 			errorsOnly := f.Bool("errors-only", false, "Print only records of failed requests.")
 			limit := f.Int("limit", 100, "Maximum number of records, up to 1000.")
 

@@ -58,6 +58,7 @@ Enables an auth method below auth/. The default path is the name of the method's
 
 func (m *mountFlags) declareTokenType(f *flag.FlagSet) {
 	f.StringVar(&m.tokenType, "token-type", "", "Type of the tokens that the auth method issues: default-service, default-batch, service or batch.")
+	cli.Offer(f, "token-type", "default-service", "default-batch", "service", "batch")
 }
 
 func authDisableCommand() *cli.Command {

@@ -34,6 +34,7 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.Var(&m.requestKeys, "audit-non-hmac-request-keys", "Request `key` whose value is not hashed in the audit log. May be given more than once.")
 	f.Var(&m.responseKeys, "audit-non-hmac-response-keys", "Response `key` whose value is not hashed in the audit log. May be given more than once.")
 	f.StringVar(&m.listing, "listing-visibility", "", "Whether the "+what+" is listed for unauthenticated users: \"unauth\" lists it, and \"hidden\" does not.")
+	cli.Offer(f, "listing-visibility", "hidden", "unauth")
 	f.Var(&m.passthrough, "passthrough-request-headers", "Request `header` that is passed to the "+what+". May be given more than once.")
 	f.Var(&m.allowedHeaders, "allowed-response-headers", "Response `header` that the "+what+" may set. May be given more than once.")
 	f.Var(&m.options, "options", "Option for the "+what+", as `key=value`. May be given more than once.")

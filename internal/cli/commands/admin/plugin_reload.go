@@ -27,8 +27,10 @@ affects only that namespace.
 			f.StringVar(&in.Plugin, "plugin", "", "Name of the plugin in the catalog.")
 			f.Var((*cli.List)(&in.Mounts), "mounts", "`Paths` of the mounts to reload, separated by commas. May be given more than once.")
 			f.StringVar(&typeName, "type", "", "With -plugin, the plugin's type: auth, secret or database. The default is all three types.")
+			cli.Offer(f, "type", "auth", "database", "secret")
 			f.StringVar(&in.Scope, "scope", "",
 				"Scope of the reload. With \"global\", the command also prints an ID that you can pass to \"plugin reload-status\".")
+			cli.Offer(f, "scope", "global")
 
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
 				kind, err := checkReloadFlags(&in, typeName)

@@ -29,6 +29,7 @@ func (q *accessQuery) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+
 		". The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
+	cli.Offer(f, "capability", strings.Split(reportCapabilities, ", ")...)
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
 

@@ -56,6 +56,7 @@ func RecoverCommand() *cli.Command {
 			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. "+
 				"Use this flag to recover the source's data to a different path. "+
 				"The source and the destination must be on the same mount.")
+			cli.OfferFrom(f, "from", cli.KVPaths)
 			cli.MountFlag(f, &o.mount)
 			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. "+
 				"If the version that you name was destroyed after the snapshot was taken, "+

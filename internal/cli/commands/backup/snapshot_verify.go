@@ -416,6 +416,7 @@ func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
 // withLocalFormat declares -format for a command that needs no server, and applies it before the action runs.
 func withLocalFormat(f *flag.FlagSet, action cli.Action) cli.Action {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
+	cli.Offer(f, "format", "table", "json", "yaml")
 	return func(ctx context.Context, c *cli.Call) error {
 		c.Options.Format = cmp.Or(*format, c.Env("VAULT_FORMAT"), "table")
 		if !slices.Contains([]string{"table", "json", "yaml"}, c.Options.Format) {

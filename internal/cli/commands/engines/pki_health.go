@@ -38,6 +38,7 @@ The exit code is 5 if the server is too old for a check, 6 if the token lacks a 
 			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: "+
 				"informational (the default), warning, critical or permission. "+
 				"With \"permission\", only checks that could not run affect the exit code.")
+			cli.Offer(f, "return-indicator", "default", "informational", "warning", "critical", "permission")
 			return o.run
 		},
 	}

@@ -28,6 +28,7 @@ type intermediate struct {
 func (i *intermediate) registerFlags(f *flag.FlagSet) {
 	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, "+
 		"\"existing\" uses the key that key_ref names, and \"kms\" uses a Vault managed key.")
+	cli.Offer(f, "type", "internal", "existing")
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
 

@@ -36,13 +36,15 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 		Setup: func(f *flag.FlagSet) cli.Action {
 			s := &sshLogin{}
 			f.StringVar(&s.mode, "mode", "", "How to log in: \"ca\" (with a signed key) or \"otp\" (with a one-time password).")
+			cli.Offer(f, "mode", "ca", "otp")
 			f.StringVar(&s.role, "role", "", "Name of the role in the SSH engine.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
 			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: "+
 				"\"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). "+
 				"Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option "+
+			cli.Offer(f, "strict-host-key-checking", "yes", "ask", "accept-new", "no")
+			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "`File` for ssh's UserKnownHostsFile option "+
 				"(VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
 			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys "+
 				"(VAULT_SSH_HOST_KEY_MOUNT_POINT). "+

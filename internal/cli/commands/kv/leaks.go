@@ -47,6 +47,7 @@ The reads are audited, but "{program} kv stale" does not count them as use. Earl
 				"that has the value in that file. Reflogs are not searched.")
 			f.Var(&l.paths, "path", "KV mount, KV folder or secret whose values to search for. May be given more than once. "+
 				"The default is every `path` that you can read.")
+			cli.OfferFrom(f, "path", cli.KVPaths)
 			f.Var(&l.filter.ignored, "ignore", "Skip the values of this `path#key`, written as in a finding. May be given more than once.")
 			f.IntVar(&l.filter.minLength, "min-length", 8,
 				"Skip values that have fewer bytes, not counting white space. The default is 8, and the minimum is 4.")

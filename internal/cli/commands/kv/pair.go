@@ -25,6 +25,7 @@ type kvPair struct {
 
 func (p *kvPair) declare(f *flag.FlagSet) {
 	f.StringVar(&p.mount, "mount", "", "`Path` where the engine is mounted. Both arguments are then paths within that mount.")
+	cli.OfferFrom(f, "mount", cli.KVMounts)
 	f.BoolVar(&p.recursive, "recursive", false, "Treat both arguments as folders, and include all secrets below them.")
 }
 

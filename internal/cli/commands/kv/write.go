@@ -93,6 +93,7 @@ Pass data as for "kv put". KV version 2 only.
 			declareDataFlags(f)
 			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret, applies the change and writes the whole secret back. "+
 				"By default, the command tries \"patch\" first, and uses \"rw\" if the server does not allow the patch.")
+			cli.Offer(f, "method", "patch", "rw")
 			f.Var(&p.remove, "remove-data", "`Key` to remove from the secret. May be given more than once.")
 			return kvRequest(p.run).on(&mount)
 		},

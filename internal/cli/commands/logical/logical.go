@@ -17,7 +17,7 @@ import (
 func ReadCommand() *cli.Command {
 	return &cli.Command{
 		Name: "read", Synopsis: "Read data from an API path",
-		Usage: "[options] PATH [key=value...]", Min: 1, Max: -1, Output: cli.Fielded,
+		Usage: "[options] PATH [key=value...]", Min: 1, Max: -1, Output: cli.RawFormatted,
 		Help: `
 Reads any path: a secret, generated credentials, or an engine's configuration. Arguments after the path become
 query parameters.

@@ -238,6 +238,7 @@ func contextListCommand() *cli.Command {
 		Help: `Lists the contexts, without contacting a server. A saved token may have expired: "{program} whoami" checks it.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			format := f.String("format", "", `Output format: "table", "json" or "yaml" (VAULT_FORMAT).`)
+			cli.Offer(f, "format", "table", "json", "yaml")
 			return func(_ context.Context, c *cli.Call) error {
 				c.Options.Format = cmp.Or(*format, c.Env("VAULT_FORMAT"), "table")
 				if err := c.Options.Check(cli.Formatted); err != nil {

@@ -39,6 +39,7 @@ uses the job's ID token unless you pass jwt=. "{program} auth help TYPE" lists a
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var l login
 			f.StringVar(&l.method, "method", "token", "Type of auth method, such as \"userpass\" or \"kubernetes\".")
+			cli.Offer(f, "method", cli.LoginMethods()...)
 			f.StringVar(&l.path, "path", "", "Path where the auth method is enabled. The default is the name of the method's type, such as userpass.")
 			f.BoolVar(&l.noStore, "no-store", false, "Print the token without saving it.")
 			f.BoolVar(&l.noPrint, "no-print", false, "Save the token without printing it.")

@@ -59,8 +59,10 @@ func (t *tokenCreate) declare(f *flag.FlagSet) {
 	f.IntVar(&t.uses, "use-limit", 0, "Number of requests that the token is valid for. 0 means no limit.")
 	f.StringVar(&t.role, "role", "", "Token role to create the token with.")
 	f.StringVar(&t.kind, "type", "service", "Type of the token: \"service\" or \"batch\".")
+	cli.Offer(f, "type", "service", "batch")
 	f.Var(&t.metadata, "metadata", "Metadata for the token, as `key=value`. The metadata appears in the audit log. May be given more than once.")
 	f.Var(&t.policies, "policy", "Policy to attach to the token. May be given more than once.")
+	cli.OfferFrom(f, "policy", cli.Policies)
 	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to associate with the token. Requires -role.")
 }
 
@@ -192,6 +194,7 @@ the tokens that were issued at a path, such as auth/userpass/login/ada.`,
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.BoolVar(&self, "self", false, "Revoke the token in use.")
 			f.StringVar(&mode, "mode", "", "\"orphan\" revokes the token but keeps its children. \"path\" treats the argument as a path, and revokes the tokens that were issued there.")
+			cli.Offer(f, "mode", "orphan", "path")
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
 				return runTokenRevoke(ctx, c, client, accessor, self, mode)
 			}).Action()

@@ -41,8 +41,10 @@ far.
 			f.Var(&d.interval, "interval", "Interval between samples. The default is 30s. Each CPU profile and trace runs for one interval, up to 30s. Metrics use -metrics-interval instead.")
 			f.Var(&d.metricsInterval, "metrics-interval", "Interval between metrics samples. The default is 10s.")
 			f.StringVar(&d.logFormat, "log-format", "standard", "`Format` of the log: standard or json.")
-			f.StringVar(&d.output, "output", "", "Directory or file for the bundle. The default name is \"vault-debug-\" followed by a timestamp.")
-			f.Var(&d.targets, "target", "What to collect: "+strings.Join(cli.DebugTargets(), ", ")+". May be given more than once. By default, all targets are collected.")
+			cli.Offer(f, "log-format", "standard", "json")
+			f.StringVar(&d.output, "output", "", "`Path` of the directory or file for the bundle. The default name is \"vault-debug-\" followed by a timestamp.")
+			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once. By default, all targets are collected.")
+			cli.Offer(f, "target", debugTargets()...)
 			return cli.Request(d.run).Action()
 		},
 	}
@@ -72,8 +74,8 @@ type debugError struct {
 
 func (d *debugRun) check() error {
 	for _, target := range d.targets {
-		if !slices.Contains(cli.DebugTargets(), target) {
-			return cli.Usagef("Invalid target %q: it must be one of %s", target, strings.Join(cli.DebugTargets(), ", "))
+		if !slices.Contains(debugTargets(), target) {
+			return cli.Usagef("Invalid target %q: it must be one of %s", target, strings.Join(debugTargets(), ", "))
 		}
 	}
 	switch {
@@ -83,7 +85,7 @@ func (d *debugRun) check() error {
 		return cli.Usagef("-duration must not be shorter than -interval")
 	}
 	if len(d.targets) == 0 {
-		d.targets = cli.DebugTargets()
+		d.targets = debugTargets()
 	}
 	return nil
 }
@@ -274,4 +276,8 @@ func save(path string, from io.Reader) error {
 	}
 	_, err = io.Copy(out, from)
 	return errors.Join(err, out.Close())
+}
+
+func debugTargets() []string {
+	return []string{"config", "host", "log", "metrics", "pprof", "replication-status", "requests", "server-status"}
 }

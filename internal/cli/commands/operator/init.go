@@ -38,7 +38,7 @@ server.
 			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with a PGP public key to encrypt the root token with.")
 			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "With an auto seal, the number of recovery keys to generate.")
 			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation, such as a rekey.")
-			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated files with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
+			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated `files` with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
 			f.BoolVar(&request.Force, "force", false, "Create a separate cluster even if a node in retry_join has data. A node that has found an active node to join still refuses.")
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it

@@ -21,7 +21,9 @@ change the server's own log level.
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var level, format string
 			f.StringVar(&level, "log-level", "info", "`Level` to show: trace, debug, info, warn or error (VAULT_LOG_LEVEL).")
+			cli.Offer(f, "log-level", "trace", "debug", "info", "warn", "error")
 			f.StringVar(&format, "log-format", "standard", "`Format` of the lines: standard or json (VAULT_LOG_FORMAT).")
+			cli.Offer(f, "log-format", "standard", "json")
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
 				if text := c.Env("VAULT_LOG_LEVEL"); text != "" && !c.Given("log-level") {
 					level = text

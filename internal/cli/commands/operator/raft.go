@@ -40,6 +40,7 @@ the cluster uses unseal keys, the node becomes a member once you unseal it with 
 			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join immediately.")
 			f.BoolVar(&request.NonVoter, "non-voter", false, "Join as a permanent non-voter, which replicates all data and serves reads.")
 			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "URL scheme for connecting to the nodes that AUTO_JOIN finds: https or http.")
+			cli.Offer(f, "auto-join-scheme", "https", "http")
 			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port for connecting to the nodes that AUTO_JOIN finds. 0 uses 8200.")
 			return joinAction(&request)
 		},

@@ -56,6 +56,7 @@ then verify them. To start, pass -first:
 			f.BoolVar(&r.request.Backup, "backup", false, "With -init and -pgp-keys, store a copy of the encrypted keys on the server.")
 			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification. By default, the command gets the nonce from the server.")
 			f.StringVar(&r.target, "target", "barrier", "Keys to replace: \"barrier\" (the unseal keys) or \"recovery\".")
+			cli.Offer(f, "target", "barrier", "recovery")
 			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of new keys to generate. The short form is -n.")
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
 			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation such as a rekey. The short form is -t.")

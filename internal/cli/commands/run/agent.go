@@ -40,8 +40,10 @@ suitable only for testing.
 			var kind, program string
 			var paths cli.Values
 			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
+			cli.Offer(f, "type", "env-template")
 			f.StringVar(&program, "exec", "env", "The `command` to run. It receives the secrets as environment variables.")
 			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
+			cli.OfferFrom(f, "path", cli.KVPaths)
 
 			return cli.Request(func(ctx context.Context, c *cli.Call, client *api.Client) error {
 				if kind != "env-template" {
