@@ -56,6 +56,12 @@ func run(t *testing.T, args ...string) string {
 	return out.String()
 }
 
+// outputHelp describes -field and -format as most commands have them.
+func outputHelp(t *testing.T) string {
+	_, text, _ := strings.Cut(help(t, "write"), "\nOutput Options:")
+	return text
+}
+
 // option is a flag of one or more commands.
 type option struct{ flag, text, of string }
 
@@ -99,7 +105,6 @@ func table(w io.Writer, all []option) {
 // command writes the row of a command, and those of its subcommands, and returns their own flags.
 func command(t *testing.T, w io.Writer, synopsis string, words ...string) []option {
 	text := help(t, words...)
-	own, _, _ := strings.Cut(text, "\nOutput Options:")
 	_, list, group := strings.Cut(text, "Subcommands:\n")
 	if words[len(words)-1] == "kubectl" {
 		list, group = text, true
@@ -110,7 +115,9 @@ func command(t *testing.T, w io.Writer, synopsis string, words ...string) []opti
 			usage = "kubectl strongroom " + words[1] + " [options]"
 		}
 		fmt.Fprintf(w, "| `%s` | %s |\n", strings.ReplaceAll(strings.TrimPrefix(usage, "Usage: "), "|", `\|`), cell(synopsis))
-		return options(own, strings.Join(words[min(1, len(words)-1):], " "))
+		name := strings.Join(words[min(1, len(words)-1):], " ")
+		common := options(outputHelp(t), name)
+		return slices.DeleteFunc(options(text, name), func(o option) bool { return slices.Contains(common, o) })
 	}
 	var all []option
 	for _, m := range subcommand.FindAllStringSubmatch(list, -1) {
@@ -131,8 +138,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 		t.Fatalf("%s lacks the line %s", path, mark)
 	}
 	var shared, single, groups bytes.Buffer
-	_, output, _ := strings.Cut(help(t, "read"), "\nOutput Options:")
-	standard := run(t, "help", "options") + output
+	standard := run(t, "help", "options") + outputHelp(t)
 	fmt.Fprint(&shared, "\n## Common options\n\nCommands that send a request take these. Those that print data take `-field` and `-format`.\n\n| option | meaning |\n|---|---|\n")
 	for _, o := range options(standard, "") {
 		fmt.Fprintf(&shared, "| `%s` | %s |\n", o.flag, cell(o.text))

@@ -68,7 +68,7 @@ func TestOutputFlagsAfterArguments(t *testing.T) {
 		"kv get secret/x -field a":                 "one",
 		"kv get -field=a secret/x -format=json":    `"one"`,
 		"read -format=table old/x --format=JSON":   "{",
-		"read -field=name old/x -format=json":      "n",
+		"read -field=name old/x --format=json":     "n",
 		"write -field=name old/x a=1 -format=json": "n",
 		"write old/x a=1 -output-curl-string":      "curl -X PUT",
 		"kv put secret/x -cass=0 -h":               "Usage: vault kv put",
