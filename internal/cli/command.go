@@ -7,13 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/usertext/spelling"
 )
 
 // Command is one row of the command table: a group (Sub), a command (Setup), the name of a Program, or of something
@@ -49,6 +46,7 @@ const (
 	Formatted                  // and -format
 	Fielded                    // and -field
 	EnvFormatted               // and -format=env
+	RawFormatted               // like Fielded, and -format=raw
 )
 
 // Call is one command under way.
@@ -65,11 +63,7 @@ type Call struct {
 }
 
 // Given tells whether one of the flags stood on the command line, rather than having its default.
-func (c *Call) Given(names ...string) bool {
-	found := false
-	c.Flags.Visit(func(f *flag.Flag) { found = found || slices.Contains(names, f.Name) })
-	return found
-}
+func (c *Call) Given(names ...string) bool { return isGiven(c.Flags, names...) }
 
 // Request is an action that needs the client.
 type Request func(ctx context.Context, c *Call, client *api.Client) error
@@ -102,90 +96,36 @@ func (c *Command) Find(args []string) (found *Command, words, rest []string) {
 	return c, nil, args
 }
 
-// rewriteHelp turns "help kv put" into "kv put -h". It drops a command's arguments, so that asking for help never runs the command.
-func (c *Command) rewriteHelp(args []string) []string {
-	if len(args) == 0 || args[0] != "help" {
-		return args
-	}
-	found, words, rest := c.Find(args[1:])
-	if found.Setup != nil || found.Program {
-		rest = nil
-	}
-	return slices.Concat(words, rest, []string{"-h"})
-}
+// declare returns all the command's flags, and the action that reads them. Its own flag takes precedence over a common one.
+func (c *Command) declare(opts *Options) (*flag.FlagSet, Action) {
+	flags := newFlagSet()
+	body := c.Setup(flags)
 
-func isHelp(arg string) bool {
-	return arg == "-h" || arg == "-help" || arg == "--help"
-}
-
-// group answers for a word that only holds commands: its help, on stdout if it was asked for.
-func (c *Command) group(sys IO, path string, args []string) int {
-	top := c.Name == ""
-	code, out := ExitUsage, sys.Stderr
-	switch {
-	case slices.ContainsFunc(args, isHelp) || top && slices.Contains(args, "help"):
-		code, out = ExitOK, sys.Stdout
-	case top:
-		code = ExitUnknown
-	}
-	if len(args) == 0 || args[0] == "help" || code == ExitOK && strings.HasPrefix(args[0], "-") {
-		fmt.Fprintln(out, c.groupHelp(path))
-	} else {
-		sys.Complain(c.unknownCommand(path, args))
-	}
-	return code
-}
-
-func (c *Command) groupHelp(path string) string {
-	var b strings.Builder
-	if c.Name == "" {
-		fmt.Fprintf(&b, "Usage: %s <command> [args]\n", path)
-	} else {
-		fmt.Fprintf(&b, "Usage: %s <subcommand> [options] [args]\n", path)
-	}
-	if c.Help != "" {
-		fmt.Fprintf(&b, "\n%s\n", indent(expand(c.Help, path)))
-	}
-	if c.Name != "" {
-		b.WriteString("\nSubcommands:\n")
-	}
-	width := 0
-	for _, sub := range c.Sub {
-		width = max(width, len(sub.Name))
-	}
-	for _, sub := range c.Sub {
-		if sub.Heading != "" {
-			fmt.Fprintf(&b, "\n%s:\n", sub.Heading)
-		}
-		if !sub.Absent {
-			fmt.Fprintf(&b, "    %-*s    %s\n", width, sub.Name, sub.Synopsis)
-		}
-	}
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// run parses the flags and arguments of one command and carries it out.
-func (c *Command) run(ctx context.Context, sys IO, path string, args []string) int {
-	flags := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	own := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	body := c.Setup(own)
-	opts := NewOptions(sys)
-	standard := flag.NewFlagSet(c.Name, flag.ContinueOnError)
-	opts.declare(standard, c.Output)
-	own.VisitAll(func(f *flag.Flag) { flags.Var(f.Value, f.Name, f.Usage) })
-	standard.VisitAll(func(f *flag.Flag) {
+	common := newFlagSet()
+	opts.declare(common, c.Output)
+	common.VisitAll(func(f *flag.Flag) {
 		if flags.Lookup(f.Name) == nil {
 			flags.Var(f.Value, f.Name, f.Usage)
 		}
 	})
+	return flags, body
+}
 
-	err := spelling.ParseFlags(flags, args)
-	if err == nil && !c.Verbatim {
-		err = c.readLateFlags(sys, flags, args, opts)
-	}
+func newFlagSet() *flag.FlagSet {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	return flags
+}
+
+// run parses the flags and arguments of one command and carries it out.
+func (c *Command) run(ctx context.Context, sys IO, path string, args []string) int {
+	opts := NewOptions(sys)
+	flags, body := c.declare(opts)
+
+	line := c.split(flags, args)
+	arguments, err := c.parse(sys, flags, line)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintln(sys.Stdout, c.commandHelp(path, own, standard))
+		fmt.Fprintln(sys.Stdout, c.commandHelp(path))
 		return ExitOK
 	} else if err != nil {
 		return Report(sys, Usagef("%w", err))
@@ -193,11 +133,11 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 	if err := checkRefused(flags); err != nil {
 		return Report(sys, err)
 	}
-	if err := c.checkArgs(flags.NArg(), path); err != nil {
+	if err := c.checkArgs(len(arguments), path); err != nil {
 		return Report(sys, err)
 	}
 	if c.Verbatim {
-		args = args[:len(args)-flags.NArg()]
+		args = args[:len(args)-len(arguments)]
 	}
 	if err := checkText(args); err != nil {
 		return Report(sys, err)
@@ -205,7 +145,7 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 	if err := opts.Check(c.Output); err != nil {
 		return Report(sys, err)
 	}
-	carried := &Call{Screen: Screen{sys, opts}, Words: strings.Fields(path), Args: flags.Args(), Flags: flags}
+	carried := &Call{Screen: Screen{sys, opts}, Words: strings.Fields(path), Args: arguments, Flags: flags}
 	stopStatus := ShowStatus(carried, c.Activity, c.Status)
 	carried.resolvePathArguments(ctx)
 	err = printInterceptedRequest(ctx, carried, body(ctx, carried))
@@ -249,123 +189,6 @@ func checkText(args []string) error {
 		return Usagef("The argument %q is not UTF-8: set your terminal to UTF-8, or save your script as UTF-8", arg)
 	}
 	return nil
-}
-
-// readLateFlags handles flags after the first argument. Like Vault, it applies only -h and -format=FORMAT, up to a "--", and leaves
-// all of them among the arguments, because a secret may have a key named "-format".
-func (c *Command) readLateFlags(sys IO, flags *flag.FlagSet, args []string, opts *Options) error {
-	late, first := LateFlags(flags, flags.Args()), len(args)-flags.NArg()
-	oneValue := false // scripts rely on getting it without quotes
-	flags.Visit(func(f *flag.Flag) { oneValue = oneValue || f.Name == "field" || f.Name == "token-only" })
-	for i, arg := range args {
-		if arg == "--" || c.Name == "ssh" { // the rest is for ssh
-			break
-		}
-		format, isFormat := LateFormat(arg)
-		switch {
-		case i < first:
-		case isHelp(arg):
-			return flag.ErrHelp
-		case isContextFlag(arg) && len(contextNames(sys)) > 0: // the command would run on the wrong server
-			return Usagef("Put -context before the first argument")
-		case isFormat && c.Output >= Formatted && !oneValue && !strings.EqualFold(format, "raw"):
-			opts.Format = format
-		}
-	}
-	if len(late) > 0 {
-		sys.Warn(fmt.Sprintf("WARNING! Flags go before the first argument. These flags are read as arguments: %s", strings.Join(late, " ")))
-	}
-	return nil
-}
-
-// LateFormat returns the format if arg is -format= with a valid one.
-func LateFormat(arg string) (string, bool) {
-	name, format, _ := strings.Cut(arg, "=")
-	return format, (name == "-format" || name == "--format") && isOutputFormat(format)
-}
-
-// LateFlags lists the arguments that look like one of the command's flags but stand behind a positional
-// argument, where they are taken as data. It names only flags the command knows: "-5" or a lone "-" is data.
-func LateFlags(flags *flag.FlagSet, args []string) []string {
-	var late []string
-	for _, arg := range args {
-		name, isFlag := strings.CutPrefix(arg, "-")
-		name = strings.TrimPrefix(name, "-")
-		name, _, _ = strings.Cut(name, "=")
-		if isFlag && flags.Lookup(name) != nil {
-			late = append(late, "-"+name) // without its value, which may be a secret
-		}
-	}
-	return late
-}
-
-func (c *Command) commandHelp(path string, own, standard *flag.FlagSet) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s\n\n%s\n", strings.TrimSpace(path+" "+c.Usage), indent(expand(c.Help, path)))
-	helpFlags(&b, "Command Options", own, func(string) bool { return true })
-	helpFlags(&b, "HTTP Options", standard, func(name string) bool { return name != "format" && name != "field" })
-	helpFlags(&b, "Output Options", standard, func(name string) bool { return name == "format" || name == "field" })
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-func helpFlags(b *strings.Builder, title string, flags *flag.FlagSet, include func(name string) bool) {
-	flags.VisitAll(func(f *flag.Flag) {
-		if f.Usage == "" || !include(f.Name) { // an alias has no text of its own
-			return
-		}
-		if title != "" {
-			fmt.Fprintf(b, "\n%s:\n", title)
-			title = ""
-		}
-		kind, usage := flag.UnquoteUsage(f)
-		switch f.Value.(type) {
-		case *TTL, *LeaseTTL:
-			kind = "duration"
-		}
-		if kind != "" {
-			kind = "=<" + strings.ToLower(kind) + ">"
-		}
-		fmt.Fprintf(b, "\n  -%s%s\n", f.Name, kind)
-		for line := range strings.Lines(Wrap(usage, 72)) {
-			fmt.Fprintf(b, "      %s", line)
-		}
-		b.WriteString("\n")
-	})
-}
-
-func expand(text, path string) string {
-	program, _, _ := strings.Cut(path, " ")
-	return strings.NewReplacer("{cmd}", path, "{program}", program).Replace(strings.TrimSpace(text))
-}
-
-func indent(text string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		if line != "" {
-			lines[i] = "  " + line
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
-// Wrap breaks text at spaces so that no line is longer than width, unless one word is.
-func Wrap(text string, width int) string {
-	var b strings.Builder
-	column := 0
-	for _, word := range strings.Fields(text) {
-		switch {
-		case column == 0:
-		case column+1+len(word) > width:
-			b.WriteString("\n")
-			column = 0
-		default:
-			b.WriteString(" ")
-			column++
-		}
-		b.WriteString(word)
-		column += len(word)
-	}
-	return b.String()
 }
 
 // Absent is a command of Vault's that a later release brings: it is named, so that a script that uses it

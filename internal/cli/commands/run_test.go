@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -43,15 +42,10 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"list", "a", "b"}, 1, "", "Too many arguments. Usage: vault list [options] PATH\n"},
 		{[]string{"policy", "write", "x"}, 1, "", "An argument is missing. Usage: vault policy write [options] NAME PATH\n"},
 		{[]string{"status", "-bogus"}, 1, "", "flag provided but not defined: -bogus\n"},
-		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty, raw)\n"},
+		{[]string{"status", "-format=xml"}, 1, "", "Invalid output format: xml (valid: table, json, yaml, pretty)\n"},
 		{[]string{"status", "-format=raw", "-address=" + server.URL}, 1, "", ""},
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
-		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These flags are read as arguments: -field\n"},
-		{[]string{"read", "-format=table", "secret/x", "--format=JSON"}, 0, `"a": "1"`, "-format\n"},
-		{[]string{"read", "secret/x", "-format=raw"}, 0, "Key ", "-format\n"},
-		{[]string{"read", "--", "secret/x", "-format=json"}, 0, "Key ", "-format\n"},
-		{[]string{"read", "secret/x", "-format=xml"}, 0, "Key ", "-format\n"},
 		{[]string{"kv", "put", "secret/x", "-h"}, 0, "Usage: vault kv put ", ""},
 		{[]string{"ssh", "-mode=OTP", "host", "df", "-h"}, 1, "", "-role is missing"},
 		{[]string{"server"}, 1, "", "This build does not include the server command.\n"},
@@ -106,14 +100,25 @@ func TestEveryCommandHasHelp(t *testing.T) {
 				t.Errorf("%q -h: long line %q", path, line)
 			}
 		}
-		if c.Setup != nil && c.Output >= cli.Plain && !strings.Contains(got.Stdout, "-address=") {
-			t.Errorf("%q -h does not show the HTTP flags", path)
+		if c.Setup != nil && c.Output >= cli.Plain && !strings.Contains(got.Stdout, "vault help options") {
+			t.Errorf("%q -h does not point to the common options", path)
 		}
 		for _, sub := range c.Sub {
 			visit(sub, append(slices.Clone(path), sub.Name))
 		}
 	}
 	visit(Table(cli.Build{}), nil)
+}
+
+func TestCommonOptionsAreListedOnce(t *testing.T) {
+	term := clitest.NewTerminal(t, nil)
+	own, common := term.Run("kv", "put", "-h").Stdout, term.Run("help", "options").Stdout
+	for name, isCommon := range map[string]bool{"cas": false, "format": false, "field": false, "address": true, "wrap-ttl": true} {
+		entry := "\n  -" + name + "="
+		if strings.Contains(common, entry) != isCommon || strings.Contains(own, entry) == isCommon {
+			t.Errorf("-%s is in the wrong help:\n%s\n%s", name, own, common)
+		}
+	}
 }
 
 func TestColours(t *testing.T) {
@@ -245,28 +250,14 @@ func FuzzFlags(f *testing.F) {
 		// Whatever stands on the command line, reading it must not panic. This command takes no arguments.
 		term := clitest.NewTerminal(t, nil)
 		term.Env["VAULT_ADDR"] = "http://127.0.0.1:0"
-		if got := term.Run("version", "x", first, second); got.Code != cli.ExitUsage {
+		got := term.Run("version", "x", first, second)
+		if got.Code != cli.ExitUsage && !strings.HasPrefix(got.Stdout, "Usage:") {
 			t.Errorf("code %d for version x %q %q", got.Code, first, second)
 		}
 		var p cli.Pairs
 		if key, _, _ := strings.Cut(first, "="); p.Set(first) == nil && key == "" {
 			t.Errorf("pairs took %q", first)
 		}
-		_ = cli.LateFlags(testFlags(), []string{first, second})
 		_ = cli.Wrap(first+" "+second, 20)
 	})
-}
-
-func TestLateFlags(t *testing.T) {
-	got := cli.LateFlags(testFlags(), []string{"secret/x", "-field=a", "--detailed", "-5", "-", "-other", "k=-field", "x"})
-	if want := []string{"-field", "-detailed"}; !slices.Equal(got, want) {
-		t.Errorf("late flags %q, want %q", got, want)
-	}
-}
-
-func testFlags() *flag.FlagSet {
-	f := flag.NewFlagSet("test", flag.ContinueOnError)
-	f.String("field", "", "")
-	f.Bool("detailed", false, "")
-	return f
 }

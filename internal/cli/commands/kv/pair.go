@@ -24,6 +24,7 @@ type kvPair struct {
 
 func (p *kvPair) declare(f *flag.FlagSet) {
 	f.StringVar(&p.mount, "mount", "", "`Path` where the engine is mounted. Both arguments are then paths within that mount.")
+	cli.OfferFrom(f, "mount", cli.KVMounts)
 	f.BoolVar(&p.recursive, "recursive", false, "Treat both arguments as folders, and include all secrets below them.")
 }
 
@@ -31,9 +32,6 @@ func (p *kvPair) declare(f *flag.FlagSet) {
 func (p *kvPair) resolve(ctx context.Context, c *cli.Call, client *api.Client) error {
 	if slices.Contains(c.Args, "") { // with -mount, an unset variable would select the whole engine
 		return cli.Usagef("A path is empty: name a secret or folder, such as secret/app")
-	}
-	if late := cli.LateFlags(c.Flags, c.Args); len(late) > 0 {
-		return cli.Usagef("%s is a flag: put it before the two paths", late[0])
 	}
 
 	var err error
