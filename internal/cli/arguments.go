@@ -86,6 +86,9 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 		if _, isFormat := LateFormat(words[0]); isFormat && ignoresLateFormat {
 			continue
 		}
+		if f := lookupFlag(flags, words[0]); f != nil && c.Max < 0 && redirectsToken(f.Name) {
+			return nil, Usagef(`Put -%s before the first argument. If it is an argument, put "--" before it`, f.Name)
+		}
 		if err := spelling.ParseFlags(flags, words); err != nil {
 			return nil, err
 		}
@@ -97,6 +100,11 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 		}
 	}
 	return line.arguments(), nil
+}
+
+// redirectsToken reports whether a flag decides who receives the token. It must not stand among data, which a script may take from a file.
+func redirectsToken(name string) bool {
+	return slices.Contains(serverFlags(), name) && name != "namespace" && name != "ns"
 }
 
 // LateFormat returns the format if arg is -format= with a valid one.

@@ -52,11 +52,18 @@ func TestFlagsAfterArguments(t *testing.T) {
 func TestServerFlagsAfterArguments(t *testing.T) {
 	for _, command := range []string{"kv put secret/x a=1", "write old/x a=1"} {
 		exported, named := serveSecret(t), serveSecret(t)
-		got := clitest.NewTerminal(t, exported).Run(strings.Fields(command + " -namespace team -address=" + named.URL)...)
-		if got.Code != 0 || len(exported.Lines()) > 0 {
-			t.Fatalf("%s: %+v, and VAULT_ADDR received %q", command, got, exported.Lines())
+		term := clitest.NewTerminal(t, exported)
+		for _, flag := range []string{" -address=" + named.URL, " --agent-address " + named.URL, " -tls-skip-verify=true"} {
+			got := term.Run(strings.Fields(command + flag)...)
+			if sent := len(exported.Lines()) + len(named.Lines()); got.Code != 1 || sent > 0 {
+				t.Fatalf("%s%s: %+v, after %d requests", command, flag, got, sent)
+			}
 		}
-		if namespace := named.Last().Header.Get("X-Vault-Namespace"); namespace != "team" {
+
+		if got := term.Run(strings.Fields(command + " -namespace team")...); got.Code != 0 {
+			t.Fatalf("%s: %+v", command, got)
+		}
+		if namespace := exported.Last().Header.Get("X-Vault-Namespace"); namespace != "team" {
 			t.Errorf("%s wrote to the namespace %q", command, namespace)
 		}
 	}
