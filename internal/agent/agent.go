@@ -33,7 +33,7 @@ type Agent struct {
 	session   *session.Session // nil without auto_auth
 	store     *render.Store    // nil without templates
 	renderer  *render.Renderer // nil without templates
-	process   *supervisor      // nil without an exec block
+	process   *execProcess     // nil without an exec block
 	proxy     *apiproxy.Server // nil without listeners
 	diskCache *diskcache.File  // keeps tokens and leases across a reload; if persistent, it also keeps them across a restart
 
@@ -100,7 +100,7 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	}
 
 	if c.Exec != nil {
-		a.process, err = newSupervisor(c, a.logger.Named("exec"))
+		a.process, err = newExecProcess(c, a.logger.Named("exec"))
 		if err != nil {
 			return err
 		}

@@ -147,7 +147,7 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 // test runs in real time, because synctest's clock stands still while a goroutine waits for a process.
 func TestProcessRestartsAreThrottled(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
-	s, err := newSupervisor(&config.Config{
+	s, err := newExecProcess(&config.Config{
 		Exec: &config.Exec{Command: []string{"/bin/sh", "-c", "echo $A >> " + seen + "; exec sleep 1000"}, RestartSignal: "SIGTERM"},
 		Env:  []config.Template{{Variable: "A"}},
 	}, hclog.NewNullLogger())

@@ -138,6 +138,8 @@ type contextTransport struct {
 	name, baseURL string
 }
 
+func (t contextTransport) Unwrap() http.RoundTripper { return t.next }
+
 func (t contextTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !strings.HasPrefix(urlOrigin(r.URL)+r.URL.Path, t.baseURL) {
 		if r.Body != nil {

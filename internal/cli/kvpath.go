@@ -17,6 +17,7 @@ func MountFlag(f *flag.FlagSet, mount *string) {
 type KVPath struct {
 	Mount    string // ends with a slash; empty if the server did not name it
 	Accessor string // identifies the mount, however its namespace is spelled
+	Engine   string // the mount's type; empty if the server did not name it
 	Key      string
 	V2       bool
 }
@@ -68,6 +69,7 @@ func MountOf(data map[string]any) KVPath {
 	root := KVPath{V2: options["version"] == "2"}
 	root.Mount, _ = data["path"].(string)
 	root.Accessor, _ = data["accessor"].(string)
+	root.Engine, _ = data["type"].(string)
 	return root
 }
 

@@ -95,6 +95,7 @@ var areas = []area{
 		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/tempfile", "internal/base/timing",
 		"usertext", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
 		"internal/agent/child", "internal/agent/trust", "operator/eventstream", "operator/throttle",
+		"internal/agent/lease", "internal/agent/remote", "internal/agent/render", "internal/agent/supervisor",
 		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/storage/exportfile",
 		"internal/backup/offsite",
 		"internal/cluster/verify", "internal/core/gainedrights", "engine/takeover", "engine/transit/keywrap", "engine/kv/mergepatch",

@@ -41,13 +41,8 @@ type Options struct {
 	Stdout, Stderr *os.File // if nil, the child inherits this process's stream
 }
 
-// Start runs command with this process's standard streams, and with variables added to its environment.
-func Start(command []string, variables map[string]string) (*Process, error) {
-	return StartWith(command, variables, Options{})
-}
-
-// StartWith is Start with options.
-func StartWith(command []string, variables map[string]string, o Options) (*Process, error) {
+// Start runs command with this process's stdin, and with variables added to its environment.
+func Start(command []string, variables map[string]string, o Options) (*Process, error) {
 	cmd := exec.Command(command[0], command[1:]...) //nolint:gosec // the user chooses the command
 	cmd.Env = Environment(variables)
 	cmd.Stdin = os.Stdin

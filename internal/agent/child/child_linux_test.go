@@ -19,7 +19,7 @@ import (
 func TestStopReachesGrandchildren(t *testing.T) {
 	for _, o := range []Options{{}, {Shell: true}, {Tree: true}, {Tree: true, Shell: true}} {
 		file := filepath.Join(t.TempDir(), "pid")
-		p, err := StartWith([]string{"/bin/sh", "-c", `sh -c 'echo $$ > $PIDFILE; exec sleep 100'; true`}, map[string]string{"PIDFILE": file}, o)
+		p, err := Start([]string{"/bin/sh", "-c", `sh -c 'echo $$ > $PIDFILE; exec sleep 100'; true`}, map[string]string{"PIDFILE": file}, o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +42,7 @@ func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns f
 	if err := os.WriteFile("app", []byte(app), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, err := StartWith([]string{"/bin/sh", "-c", line}, nil, o)
+	p, err := Start([]string{"/bin/sh", "-c", line}, nil, o)
 	if err != nil {
 		t.Fatal(err)
 	}

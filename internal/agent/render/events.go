@@ -120,7 +120,12 @@ func (s *Store) receiveEvents(ctx context.Context, token string, tokenChanged <-
 
 // webSocketClient returns an HTTP client for WebSockets. It has the API client's transport settings, but no timeout.
 func webSocketClient(client *api.Client) (*http.Client, error) {
-	transport, ok := reconnect.Base(client.CloneConfig().HttpClient.Transport)
+	outer := client.CloneConfig().HttpClient.Transport
+	if wrapper, ok := outer.(interface{ Unwrap() http.RoundTripper }); ok {
+		outer = wrapper.Unwrap() // a CLI context's wrapper only restricts redirects, and this client follows none
+	}
+
+	transport, ok := reconnect.Base(outer)
 	if !ok {
 		return nil, errors.New("the client's transport does not support WebSockets")
 	}

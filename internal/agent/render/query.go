@@ -32,6 +32,7 @@ const (
 type query struct {
 	kind        kind
 	path        string         // may include a URL query string
+	exact       bool           // for a read: path is the API path, and has no query string
 	body        map[string]any // the parameters of a write
 	destination string         // for a certificate: the first of files, so that each template gets its own
 	files       []string       // for a certificate: where the template writes
@@ -147,6 +148,11 @@ func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value a
 		return string(content), "", err
 	}
 
+	if q.exact {
+		secret, err := client.Logical().ReadWithContext(ctx, q.path)
+		return requireSecret(secret, q.path, err)
+	}
+
 	bare, parameters, _ := strings.Cut(q.path, "?")
 	values, err := url.ParseQuery(parameters)
 	if err != nil {
@@ -171,6 +177,11 @@ func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value a
 		eventPath = mount.apiPath(bare, "data")
 		secret, err = client.Logical().WriteWithContext(ctx, eventPath, q.requestBody(mount.versioned))
 	}
+	return requireSecret(secret, eventPath, err)
+}
+
+// requireSecret turns a response into the results of fetch. A missing or deleted secret is an error.
+func requireSecret(secret *api.Secret, eventPath string, err error) (any, string, error) {
 	if err != nil {
 		return nil, eventPath, err
 	}

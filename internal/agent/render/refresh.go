@@ -21,7 +21,7 @@ const (
 
 // refresh reads a source once, and blocks until it should be read again. It returns an error if the read failed.
 func (s *Store) refresh(token string, src *source, tokenChanged <-chan struct{}) error {
-	client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
+	client, err := s.clientWith(token)
 	if err != nil {
 		return err
 	}
@@ -41,8 +41,13 @@ func (s *Store) refresh(token string, src *source, tokenChanged <-chan struct{})
 		return err
 	}
 
-	var value any = resumed
 	var eventPath string
+	if adopted := s.takeAdopted(src); adopted != nil {
+		resumed = adopted
+		eventPath = src.path
+	}
+
+	var value any = resumed
 	if resumed == nil {
 		value, eventPath, err = s.fetch(src.ctx, client, src.query)
 		if err != nil {
@@ -121,7 +126,7 @@ func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	}
 
 	switch {
-	case src.kind == read && isStaticRole(secret):
+	case src.kind == read && IsStaticRole(secret):
 		// The ttl counts down to the next rotation, so read a second after it.
 		// Never wait longer than interval. If the server does not support events, only polling can detect a manual rotation.
 		if number("ttl") <= 0 {
@@ -142,8 +147,8 @@ func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	return interval
 }
 
-// isStaticRole reports whether secret holds credentials that the server rotates. Their ttl counts down to the next rotation.
-func isStaticRole(secret *api.Secret) bool {
+// IsStaticRole reports whether secret holds credentials that the server rotates. Their ttl counts down to the next rotation.
+func IsStaticRole(secret *api.Secret) bool {
 	return secret.LeaseID == "" && secret.Data["last_vault_rotation"] != nil && secret.Data["ttl"] != nil
 }
 

@@ -42,7 +42,7 @@ func (s *Store) release(r *reader, used map[string]bool, complete bool) {
 		if used[key] {
 			continue
 		}
-		failingWithoutLease := src.lastErr != nil && src.leaseID == ""
+		failingWithoutLease := src.lastErr != nil && src.lease.ID == ""
 		if complete || failingWithoutLease {
 			delete(src.readers, r)
 		}
@@ -59,7 +59,7 @@ func (s *Store) stopUnused() {
 		if len(src.readers) == 0 {
 			src.stop()
 			delete(s.sources, key)
-			if src.leaseID != "" {
+			if src.lease.ID != "" {
 				s.diskCache.Delete(recordName(src))
 			}
 		}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/diskcache"
+	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/reconnect"
 	"github.com/strongroom/strongroom/operator/throttle"
@@ -50,6 +51,7 @@ type Store struct {
 	mu      sync.Mutex
 	sources map[string]*source
 	issued  map[string]issuedValue // values inherited from the previous store after a reload
+	adopted map[string]*api.Secret // responses from Adopt that no source has published yet, by path
 }
 
 // source is one query with its latest response. Store.mu guards the second group of fields, from value to readers.
@@ -70,7 +72,7 @@ type source struct {
 	attempts    int
 	fingerprint [sha256.Size]byte
 	eventPath   string
-	leaseID     string
+	lease       lease.Issued
 	readers     map[*reader]bool
 }
 
@@ -150,9 +152,9 @@ func (s *Store) publish(src *source, value any, eventPath string) {
 	}
 
 	src.eventPath = eventPath
-	src.leaseID = ""
+	src.lease = lease.Issued{}
 	if secret, ok := value.(*api.Secret); ok {
-		src.leaseID = secret.LeaseID
+		src.lease = lease.Of(src.path, secret)
 	}
 
 	s.recordAttempt(src, nil)
@@ -195,7 +197,7 @@ func (s *Store) recordFailure(src *source, err error) (relisting bool) {
 func fingerprint(value any) [sha256.Size]byte {
 	if secret, ok := value.(*api.Secret); ok {
 		data := secret.Data
-		if isStaticRole(secret) {
+		if IsStaticRole(secret) {
 			data = maps.Clone(data)
 			delete(data, "ttl")
 		}
@@ -216,7 +218,8 @@ func (s *Store) poll(src *source) {
 	failures := 0
 	for s.waitForLimiters(src) {
 		token, tokenChanged := s.login.Token()
-		if token == "" && src.kind != file {
+		needsToken := src.kind != file && !src.exact // an adopted client may leave the token to a proxy
+		if token == "" && needsToken {
 			select {
 			case <-tokenChanged:
 			case <-src.ctx.Done():
@@ -309,7 +312,7 @@ func (s *Store) Wake(eventPath string) {
 // affectedBy reports whether Wake(eventPath) should reread src. The caller must hold the store's lock.
 func (src *source) affectedBy(eventPath string) bool {
 	isRead := src.kind == read || src.kind == list
-	if !isRead || src.leaseID != "" {
+	if !isRead || src.lease.ID != "" {
 		return false
 	}
 
@@ -329,32 +332,36 @@ func metadataPath(eventPath string) string {
 	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
 }
 
-// Revoke revokes the leases of all templates. It does so concurrently, so that a hung database cannot starve the other requests.
+// Revoke revokes the leases of all templates.
 func (s *Store) Revoke(ctx context.Context) error {
 	s.mu.Lock()
-	var leases []string
+	leases := map[string]lease.Issued{} // by ID, because a caching proxy may give several sources the same lease
 	for _, src := range s.sources {
-		if src.leaseID != "" {
-			leases = append(leases, src.leaseID)
+		if src.lease.ID != "" {
+			leases[src.lease.ID] = src.lease
 		}
 	}
 	s.mu.Unlock()
-	slices.Sort(leases)
 
 	token, _ := s.login.Token()
-	client, err := remote.CloneWith(s.client, s.client.Namespace(), token)
+	client, err := s.clientWith(token)
 	if err != nil {
 		return err
 	}
 
-	leases = slices.Compact(leases)
-	errs := make([]error, len(leases))
-	var requests sync.WaitGroup
-	for i, id := range leases {
-		requests.Go(func() { errs[i] = client.Sys().RevokeWithContext(ctx, id) })
+	var errs []error
+	for _, failure := range lease.Revoke(ctx, client, slices.Collect(maps.Values(leases))) {
+		errs = append(errs, fmt.Errorf("%s: %w", failure.Path, failure.Err))
 	}
-	requests.Wait()
 	return errors.Join(errs...)
+}
+
+// clientWith avoids a needless clone, which would lose an adopted client's headers, and read the environment again.
+func (s *Store) clientWith(token string) (*api.Client, error) {
+	if s.client.Token() == token {
+		return s.client, nil
+	}
+	return remote.CloneWith(s.client, s.client.Namespace(), token)
 }
 
 // Close waits for all reads to stop. The store's context must already be done.

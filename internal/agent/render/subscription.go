@@ -30,13 +30,20 @@ type Subscription struct {
 
 // Subscribe starts reading the requested secrets.
 func (s *Store) Subscribe(requests []Request) *Subscription {
-	r := &Subscription{store: s, reader: &reader{wake: make(chan struct{}, 1)}}
+	var queries []query
 	for _, request := range requests {
 		q := query{path: request.Path, body: request.Body}
 		if request.Write {
 			q.kind = write
 		}
-		r.queries = append(r.queries, q)
+		queries = append(queries, q)
+	}
+	return s.subscribe(queries)
+}
+
+func (s *Store) subscribe(queries []query) *Subscription {
+	r := &Subscription{store: s, reader: &reader{wake: make(chan struct{}, 1)}, queries: queries}
+	for _, q := range queries {
 		s.get(q, r.reader)
 	}
 	return r
@@ -62,6 +69,16 @@ func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err erro
 		}
 	}
 	return secrets, complete, err
+}
+
+// Latest returns the latest response for a path, or nil, and the error of the latest attempt. The pointer changes only with the content.
+func (r *Subscription) Latest(path string) (*api.Secret, error) {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+
+	src := r.store.sources[query{path: path}.key()]
+	secret, _ := src.value.(*api.Secret)
+	return secret, src.lastErr
 }
 
 // Refresh rereads all non-leased secrets. It returns once it has tried to read each secret, successfully or not.
@@ -92,7 +109,7 @@ func (r *Subscription) attemptCounts() map[string]int {
 
 	count := map[string]int{}
 	for _, q := range r.queries {
-		if src := r.store.sources[q.key()]; src.kind == read && src.leaseID == "" {
+		if src := r.store.sources[q.key()]; src.kind == read && src.lease.ID == "" {
 			count[q.key()] = src.attempts
 		}
 	}

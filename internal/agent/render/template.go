@@ -140,7 +140,7 @@ func Check(c *config.Config) error {
 
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	store, err := NewStore(ctx, c, noLogin{}, hclog.NewNullLogger(), func(error) {})
+	store, err := NewStore(ctx, c, fixedToken(""), hclog.NewNullLogger(), func(error) {})
 	if err != nil {
 		return err
 	}
@@ -148,11 +148,6 @@ func Check(c *config.Config) error {
 	_, err = NewRenderer(c, store, hclog.NewNullLogger(), nil)
 	return err
 }
-
-type noLogin struct{}
-
-func (noLogin) Token() (string, <-chan struct{}) { return "", nil }
-func (noLogin) RecheckToken()                    {}
 
 // syntaxError is an error in the text of a template.
 type syntaxError struct{ error }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/agenttest"
+	"github.com/strongroom/strongroom/internal/agent/lease"
 )
 
 // vault run reads each secret once and then only renews, at a bounded rate.
@@ -24,14 +25,14 @@ func TestRunNeverLoops(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				r := &runner{client: client, secrets: map[string]*api.Secret{}}
-				if secret, _ := client.Logical().Read("db/app"); secret != nil {
-					r.secrets["db/app"] = secret
+				r := &runner{client: client, secrets: map[string]secret{}}
+				if response, _ := client.Logical().Read("db/app"); response != nil {
+					r.secrets["db/app"] = secret{response: response, lease: lease.Of("db/app", response)}
 				}
 				stop := r.startRenewals(t.Context())
 				time.Sleep(agenttest.Duration)
 				stop()
-				if logins, secrets, renewals := server.Counts(); logins != 0 || secrets != 1 || renewals > 600 || fault.Renew != nil && r.secrets["db/app"] != nil && renewals == 0 {
+				if logins, secrets, renewals := server.Counts(); logins != 0 || secrets != 1 || renewals > 600 || fault.Renew != nil && len(r.secrets) > 0 && renewals == 0 {
 					t.Errorf("%d logins, %d reads and %d renewals, want 0, 1 and 1 to 600", logins, secrets, renewals)
 				}
 			})

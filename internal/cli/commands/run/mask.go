@@ -24,40 +24,70 @@ const (
 
 var errOutputStillOpen = errors.New("a background process still has the output open")
 
-// secretMatcher returns a matcher for the variables that came from the server. It warns about those that are too short.
-func (r *runner) secretMatcher() *mask.Matcher {
-	var secrets, tooShort []string
-	for _, name := range cli.SortedKeys(r.secretVariables) {
-		secrets = append(secrets, r.secretVariables[name])
-		if mask.TooShort(r.secretVariables[name]) {
-			tooShort = append(tooShort, fmt.Sprintf("%q", name))
-		}
-	}
-
-	if len(secrets) == 0 {
-		r.Warn("WARNING! Nothing is masked, because no variable comes from the server.")
-	}
-	if len(tooShort) > 0 {
-		names := strings.Join(tooShort, ", ")
-		r.Warn(fmt.Sprintf("WARNING! Values shorter than %d bytes are not masked: %s", mask.MinLength, names))
-	}
-	return mask.NewMatcher(secrets)
-}
-
-// maskedOutput copies a program's stdout and stderr to ours, and masks the secrets in them.
+// maskedOutput copies the stdout and stderr of a program, and of its restarts, to ours. It masks the secrets in them.
 type maskedOutput struct {
+	enabled bool
 	pipes   []*outputPipe
 	copying sync.WaitGroup
+
+	mu      sync.Mutex
+	secrets map[string]bool // includes replaced values, which a restarted program may still print
 }
 
 type outputPipe struct {
 	reader *os.File
-	err    error // valid once copying has finished
+	copied chan struct{}
+	err    error // valid once copied is closed
 }
 
-// start starts the program with pipes as its output.
-func (o *maskedOutput) start(command []string, variables map[string]string, matcher *mask.Matcher) (*child.Process, error) {
-	stdout, err := o.pipeTo(os.Stdout, matcher)
+// addSecrets masks the variables' values in the programs that start from now on. It warns about new values that are too short.
+func (o *maskedOutput) addSecrets(sys cli.IO, variables map[string]string) {
+	if !o.enabled {
+		return
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	var tooShort []string
+	for _, name := range cli.SortedKeys(variables) {
+		if value := variables[name]; mask.TooShort(value) && !o.secrets[value] {
+			tooShort = append(tooShort, fmt.Sprintf("%q", name))
+		}
+	}
+	if len(tooShort) > 0 {
+		names := strings.Join(tooShort, ", ")
+		sys.Warn(fmt.Sprintf("WARNING! Values shorter than %d bytes are not masked: %s", mask.MinLength, names))
+	}
+
+	if o.secrets == nil {
+		o.secrets = map[string]bool{}
+	}
+	for _, value := range variables {
+		o.secrets[value] = true
+	}
+	if len(o.secrets) == 0 {
+		sys.Warn("WARNING! Nothing is masked, because no variable comes from the server.")
+	}
+}
+
+func (o *maskedOutput) matcher() *mask.Matcher {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return mask.NewMatcher(cli.SortedKeys(o.secrets))
+}
+
+// start starts the program. If masking is enabled, its output is pipes. The previous program must have exited.
+func (o *maskedOutput) start(command []string, variables map[string]string, options child.Options) (*child.Process, error) {
+	if !o.enabled {
+		return child.Start(command, variables, options)
+	}
+
+	o.limitCopies()
+	earlier := o.pipes
+	matcher := o.matcher()
+
+	stdout, err := o.pipeTo(os.Stdout, matcher, earlier)
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +95,22 @@ func (o *maskedOutput) start(command []string, variables map[string]string, matc
 
 	stderr := stdout // only a shared pipe preserves the order of the two streams
 	if !isSameOpenFile(os.Stdout, os.Stderr) {
-		stderr, err = o.pipeTo(os.Stderr, matcher)
+		stderr, err = o.pipeTo(os.Stderr, matcher, earlier)
 		if err != nil {
 			return nil, err
 		}
 		defer stderr.Close()
 	}
 
-	return child.StartWith(command, variables, child.Options{Stdout: stdout, Stderr: stderr})
+	options.Stdout, options.Stderr = stdout, stderr
+	return child.Start(command, variables, options)
+}
+
+// limitCopies keeps the background processes of a program that has exited from prolonging the copies.
+func (o *maskedOutput) limitCopies() {
+	for _, pipe := range o.pipes {
+		_ = pipe.reader.SetReadDeadline(time.Now().Add(backgroundOutputGrace)) // fails if the copy has finished
+	}
 }
 
 func isSameOpenFile(a, b *os.File) bool {
@@ -81,17 +119,22 @@ func isSameOpenFile(a, b *os.File) bool {
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// pipeTo returns the write end of a pipe that is masked and copied to destination.
-func (o *maskedOutput) pipeTo(destination *os.File, matcher *mask.Matcher) (*os.File, error) {
+// pipeTo returns the write end of a pipe that is masked and copied to destination, after the earlier pipes.
+func (o *maskedOutput) pipeTo(destination *os.File, matcher *mask.Matcher, earlier []*outputPipe) (*os.File, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a pipe for -mask: %w", err)
 	}
 
-	pipe := &outputPipe{reader: reader}
+	pipe := &outputPipe{reader: reader, copied: make(chan struct{})}
 	o.pipes = append(o.pipes, pipe)
 	o.copying.Go(func() {
+		defer close(pipe.copied)
 		defer reader.Close() // if the destination fails, the program's next write fails too
+
+		for _, other := range earlier {
+			<-other.copied
+		}
 		pipe.err = copyMasked(mask.NewWriter(blockingWriter{destination}, matcher), reader)
 	})
 	return writer, nil
@@ -146,9 +189,7 @@ func drainPipe(to io.Writer, pipe *os.File) error {
 
 // finish waits for the remaining output of a program that has exited. It returns the result of the whole command.
 func (o *maskedOutput) finish(sys cli.IO, code int, signals <-chan os.Signal) error {
-	for _, pipe := range o.pipes {
-		_ = pipe.reader.SetReadDeadline(time.Now().Add(backgroundOutputGrace)) // fails if the copy has finished
-	}
+	o.limitCopies()
 	if err := o.wait(signals); err != nil {
 		return err
 	}
