@@ -63,6 +63,9 @@ func workOnLaptop(t *testing.T, g *guide, password string) {
 		t.Errorf("the edited password is %q", stored)
 	}
 
+	g.follow(t, "Find a secret and its changes", []expectation{
+		{prints: []string{`^secret/prod/shop +DB_PASSWORD$`, `^2 .* userpass-admin +changed DB_PASSWORD$`}},
+	})
 	g.follow(t, "Run a program", []expectation{{prints: []string{`^debug <masked>$`}}})
 	g.does(t, `vault run -env-file=dev.env -- printenv DB_PASSWORD | grep -Fx 'correct $horse'`)
 
@@ -75,4 +78,5 @@ func workOnLaptop(t *testing.T, g *guide, password string) {
 	g.does(t, "TOKEN=$(vault print token)\nVAULT_TOKEN=$TOKEN vault token lookup")
 	g.follow(t, "Log out", []expectation{{prints: []string{`^Success! Revoked`}}})
 	g.does(t, `[[ $(VAULT_TOKEN=$TOKEN vault token lookup 2>&1) == *"invalid token"* ]]`)
+	g.does(t, "vault login && vault whoami")
 }
