@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/cli/dotenv"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -37,7 +38,8 @@ type KVParser struct {
 	data     map[string]any
 	warnings []string
 
-	acceptsEnv bool            // "@file" and "-" may also be a .env file
+	acceptsEnv bool // "@file" and "-" may also be a .env file
+	dialect    dotenv.Dialect
 	fromEnv    map[string]bool // keys that a later key=value replaces, because a variable cannot be a list
 }
 
@@ -196,9 +198,9 @@ func (c *Call) Data(n int) (map[string]any, error) {
 	return parseData(c, n, KVParser{IsSecret: func() bool { return false }})
 }
 
-// SecretData parses the arguments after the first as the values of a secret.
+// SecretData parses the arguments after the first as the values of a secret. The command must have DialectFlag.
 func SecretData(c *Call) (map[string]any, error) {
-	return parseData(c, 1, KVParser{IsSecret: func() bool { return true }, acceptsEnv: true})
+	return parseData(c, 1, KVParser{IsSecret: func() bool { return true }, acceptsEnv: true, dialect: c.Dialect()})
 }
 
 // DataFor parses the arguments after the first as the body of a write to path, which may or may not hold a secret.

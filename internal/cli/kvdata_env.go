@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -20,7 +19,7 @@ func (p *KVParser) addFile(source string, content []byte) error {
 		return jsonErr
 	}
 
-	entries, warnings, err := dotenv.Parse(content)
+	entries, warnings, err := dotenv.Parse(content, p.dialect)
 	switch {
 	case len(entries) == 0 && keepsJSONError(content):
 		return jsonErr
@@ -29,13 +28,18 @@ func (p *KVParser) addFile(source string, content []byte) error {
 			"To store a whole file as one value, pass key=@file", source, err)
 	case len(entries) == 0:
 		return fmt.Errorf("%s cannot be used: it contains only comments, and no line in the form NAME=value", source)
+	case p.dialect != "": // the user said that it is a .env file
+	case dotenv.IsConnectionString(entries):
+		return fmt.Errorf("%s cannot be used: it looks like a connection string, or has several NAME=value pairs on one line. "+
+			"To store a whole file as one value, pass key=@file. "+
+			"If it is a .env file, quote the value, or name its syntax with -dialect", source)
 	case !slices.ContainsFunc(entries, hasEnvValue):
 		return fmt.Errorf("%s cannot be used: no line has a value, so it may be base64 or a template. "+
 			"To store a whole file as one value, pass key=@file. To store an empty value, write NAME=''", source)
 	}
 
 	for _, warning := range warnings {
-		p.warn(source, warning.String())
+		p.warn(source, EnvWarning(warning))
 	}
 	for _, entry := range entries {
 		p.data[entry.Name] = entry.Value
@@ -44,8 +48,17 @@ func (p *KVParser) addFile(source string, content []byte) error {
 	return nil
 }
 
-// jsonPunctuationFirst matches if a bracket or a double quote comes before any "=", outside comments.
-var jsonPunctuationFirst = lazyregexp.New(`^(?:[^=#]|(?:#|//).*\n)*[{\["]`)
+// hasJSONPunctuationFirst reports whether a bracket or a double quote comes before any "=", outside comments.
+func hasJSONPunctuationFirst(text string) bool {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		line, _, _ = strings.Cut(line, "//")
+		if i := strings.IndexAny(line, `={["`); i >= 0 {
+			return line[i] != '='
+		}
+	}
+	return false
+}
 
 // keepsJSONError reports whether the JSON reader explains unusable content best: it is not text, is empty, or resembles JSON.
 func keepsJSONError(content []byte) bool {
@@ -53,7 +66,7 @@ func keepsJSONError(content []byte) bool {
 	if err != nil {
 		return true
 	}
-	return strings.TrimSpace(text) == "" || json.Valid([]byte(text)) || jsonPunctuationFirst().MatchString(text)
+	return strings.TrimSpace(text) == "" || json.Valid([]byte(text)) || hasJSONPunctuationFirst(text)
 }
 
 // hasEnvValue is false for a line of base64, whose padding makes it look like an assignment.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 )
 
@@ -18,12 +19,20 @@ import (
 type vectors struct {
 	Read, Write []struct {
 		Name, Text, Error string
+		Dialect           Dialect
 		Data              map[string]any
 		Warnings          []string
 		Omitted           []Omission
 	}
+	Lines []struct { // each sets the key A
+		Text   string
+		Warns  bool
+		Values map[Dialect]string // the other dialects refuse the line
+	}
 	Pieces, OddKeys []string // for random secrets; every command in them creates the file "ran"
 }
+
+var allDialects = []Dialect{"", Compose, Node, Shell, Literal}
 
 func loadVectors(t testing.TB) (v vectors) {
 	t.Helper()
@@ -47,7 +56,7 @@ func dataOf(entries []Entry) map[string]any {
 
 func TestReadVectors(t *testing.T) {
 	for _, v := range loadVectors(t).Read {
-		entries, warnings, err := Parse([]byte(v.Text))
+		entries, warnings, err := Parse([]byte(v.Text), v.Dialect)
 		if v.Error != "" {
 			if want := strings.Replace(v.Error, "Line", "line", 1); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%s: error %v, want %s", v.Name, err, want)
@@ -58,17 +67,52 @@ func TestReadVectors(t *testing.T) {
 	}
 }
 
+func TestLineVectors(t *testing.T) {
+	for _, v := range loadVectors(t).Lines {
+		values := map[Dialect]string{}
+		warns := false
+		for _, dialect := range allDialects {
+			if entries, warnings, err := Parse([]byte(v.Text), dialect); err == nil {
+				values[dialect] = entries[0].Value
+				warns = warns || len(warnings) > 0
+			}
+		}
+
+		if warns != v.Warns || !maps.Equal(values, v.Values) {
+			t.Errorf("%q: got %q, and warns is %v", v.Text, values, warns)
+		}
+	}
+}
+
+// A quadratic step would need hours for these, and regular expressions needed a minute.
+func TestLargeFilesAreReadQuickly(t *testing.T) {
+	const size = 32 << 20
+	for name, text := range map[string]string{
+		"bare":        "A=" + strings.Repeat("x", size),
+		"quoted":      `A="` + strings.Repeat("x", size) + `"`,
+		"comment":     "#" + strings.Repeat("x", size),
+		"name":        strings.Repeat("x", size) + "=1",
+		"open quotes": strings.Repeat("A=`"+strings.Repeat("x", 1020)+"\n", size>>10),
+	} {
+		start := time.Now()
+		_, _, err := Parse([]byte(text), "")
+		if elapsed := time.Since(start); err != nil || elapsed > 10*time.Second {
+			t.Errorf("%s: %v after %v", name, err, elapsed)
+		}
+	}
+}
+
 func TestWriteVectors(t *testing.T) {
 	for _, v := range loadVectors(t).Write {
-		if text, omitted := Format(v.Data); text != v.Text || !slices.Equal(omitted, v.Omitted) {
+		if text, omitted := Format(v.Data, v.Dialect); text != v.Text || !slices.Equal(omitted, v.Omitted) {
 			t.Errorf("%s: got %q, %q", v.Name, text, omitted)
 		}
 	}
 }
 
 func TestEntriesAreInFileOrder(t *testing.T) {
-	entries, _, err := Parse([]byte("\ufeffB='1\n2'\n\nA=3\nB=\"\""))
-	want := []Entry{{"B", "1\n2", 1, true}, {"A", "3", 4, false}, {"B", "", 5, true}}
+	entries, _, err := Parse([]byte("\ufeffB='1\n2'\n\nexport A=3\nB=\"\""), "")
+	want := []Entry{{"B", "1\n2", 1, true, false}, {"A", "3", 4, false, true}, {"B", "", 5, true, false}}
 	if err != nil || !slices.Equal(entries, want) {
 		t.Errorf("got %v, %v", entries, err)
 	}
@@ -109,17 +153,15 @@ func TestShellVariablesAreExactOrOmitted(t *testing.T) {
 // checkExact checks that Parse, bash and sh read what Format wrote. On Debian, sh is dash.
 func checkExact(t *testing.T, data map[string]any, mayOmit []string) {
 	t.Helper()
-	text, omitted := Format(data)
+	text, omitted := Format(data, "")
 	for _, o := range omitted {
 		if slices.Contains(mayOmit, o.Key) {
 			delete(data, o.Key)
 		}
 	}
 
-	entries, warnings, err := Parse([]byte(text))
-	if err != nil || len(warnings) > 0 || !maps.Equal(dataOf(entries), data) {
-		t.Fatalf("Parse does not return the data: %q, %v", warnings, err)
-	}
+	checkRoundTrip(t, text, data, "")
+	checkRoundTrip(t, text, data, Shell)
 
 	keys := slices.Sorted(maps.Keys(data))
 	printValues := `; printf '%s\0' "$` + strings.Join(keys, `" "$`) + `"`
@@ -131,6 +173,23 @@ func checkExact(t *testing.T, data map[string]any, mayOmit []string) {
 					t.Fatalf("%s, %s: %s is %q, want %q", shell, load, key, values[i], data[key])
 				}
 			}
+		}
+	}
+}
+
+func checkRoundTrip(t *testing.T, text string, data map[string]any, dialect Dialect) {
+	t.Helper()
+	entries, warnings, err := Parse([]byte(text), dialect)
+	if err != nil || !maps.Equal(dataOf(entries), data) {
+		t.Fatalf("dialect %q: %q was read as %q, %v", dialect, text, dataOf(entries), err)
+	}
+	if dialect == "" && IsConnectionString(entries) {
+		t.Fatalf("%q would be refused as a connection string", text)
+	}
+
+	for _, warning := range warnings {
+		if !slices.Contains(warning.Cures, Shell) {
+			t.Fatalf("%v: a shell must read what Format writes", warning)
 		}
 	}
 }
@@ -164,16 +223,20 @@ func FuzzParse(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, input string) {
-		_, _, _ = Parse([]byte(input))
+		for _, dialect := range allDialects {
+			_, _, _ = Parse([]byte(input), dialect)
+		}
 		if !utf8.ValidString(input) || strings.Contains(input, "\x00") {
 			return
 		}
 
-		data := map[string]any{"A": input, "B": input}
-		text, _ := Format(data)
-		entries, warnings, err := Parse([]byte(text))
-		if err != nil || len(warnings) > 0 || !maps.Equal(dataOf(entries), data) {
-			t.Errorf("%q was read as %q, %q, %v", text, dataOf(entries), warnings, err)
+		for _, dialect := range allDialects {
+			data := map[string]any{"a": input, "password": input}
+			text, omitted := Format(data, dialect)
+			mayOmit := dialect == Node || dialect == Literal
+			if len(omitted) == 0 || !mayOmit {
+				checkRoundTrip(t, text, data, dialect)
+			}
 		}
 	})
 }

@@ -13,7 +13,8 @@ import (
 type Omission struct{ Key, Reason string }
 
 var (
-	variableName = lazyregexp.New(`^[A-Za-z_]\w*$`)
+	// kubectl accepts these names, and so do the other readers that are not shells.
+	portableName = lazyregexp.New(`^\.?[A-Za-z_-][\w.-]*$`)
 
 	// The shell ignores or refuses an assignment to these, or evaluates the value: RANDOM='a[$(command)]' runs the command.
 	shellVariable = lazyregexp.New(`^(?:_|BASH(?:OPTS|PID|_.*)?|COMP_WORDBREAKS|DIRSTACK|EPOCH(?:REALTIME|SECONDS)|E?UID|FUNCNAME|` +
@@ -27,39 +28,82 @@ var (
 	// zsh substitutes commands in these with PROMPT_SUBST, which many themes set.
 	zshPrompt = lazyregexp.New(`^(?:[RS]?PROMPT[2-4]?|PROMPT_EOL_MARK|RPS[12]|prompt)$`)
 
-	plainValue = lazyregexp.New(`^[\w@%+:,./-]*$`)
-
 	// bash may drop a control character after a backslash.
 	changedInDoubleQuotes = lazyregexp.New("[\"$`\r]" + `|\\(?:[\\nr\p{Cc}]|$)`)
 
 	// The empty string between CR and LF keeps them from being read as a Windows line end.
 	singleQuoteEscapes = strings.NewReplacer("'", `'\''`, "\r\n", "\r''\n")
+
+	composeQuoting = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", "$$")
+)
+
+const (
+	invalidName = "Not a valid variable name"
+	containsNUL = "Its value contains a NUL character"
+
+	maxLiteralLine = 64<<10 - 1 // kubectl and docker read no longer line
 )
 
 // Format returns decoded JSON as a .env file with sorted keys, and the keys that it left out. Values other than strings become JSON.
-func Format(data map[string]any) (text string, omitted []Omission) {
-	var entries []Entry
+// Without a dialect, the file is exact for a shell, and for Compose and Node.js wherever Parse does not warn.
+func Format(data map[string]any, dialect Dialect) (text string, omitted []Omission) {
+	var lines []string
+	allEmpty := true
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		value := asString(data[key])
-		if reason := whyOmitted(key, value); reason != "" {
+		spelling, reason := spell(dialect, key, value)
+		if reason != "" {
 			omitted = append(omitted, Omission{key, reason})
-		} else {
-			entries = append(entries, Entry{Name: key, Value: value})
+			continue
 		}
+
+		lines = append(lines, key+"="+spelling+"\n")
+		allEmpty = allEmpty && value == ""
 	}
 
-	// "kv put" refuses a file with only NAME= lines, because base64 looks the same.
-	allEmpty := !slices.ContainsFunc(entries, func(entry Entry) bool { return entry.Value != "" })
-
-	var file strings.Builder
-	for _, entry := range entries {
-		quoted := quote(entry.Value)
-		if allEmpty {
-			quoted = "''"
-		}
-		file.WriteString(entry.Name + "=" + quoted + "\n")
+	text = strings.Join(lines, "")
+	if allEmpty && dialect != Literal { // "kv put" refuses a file with only NAME= lines, because base64 looks the same
+		text = strings.ReplaceAll(text, "\n", "''\n")
 	}
-	return file.String(), omitted
+	return text, omitted
+}
+
+// spell returns what follows the "=", or why the dialect cannot hold the key.
+func spell(dialect Dialect, key, value string) (spelling, reason string) {
+	switch {
+	case dialect == "", dialect == Shell:
+		return quoteForShell(value), whyShellOmits(key, value)
+	case !portableName().MatchString(key):
+		return "", invalidName
+	case strings.Contains(value, "\x00"):
+		return "", containsNUL
+	case dialect == Literal:
+		return value, whyLiteralOmits(key, value)
+	case isPlain(value):
+		return value, ""
+	}
+
+	spellings := []string{"'" + value + "'", `"` + composeQuoting.Replace(value) + `"`}
+	if dialect == Node {
+		spellings = []string{"'" + value + "'", `"` + value + `"`, "`" + value + "`", value}
+	}
+	for _, spelling := range spellings {
+		read, rest, err := dialect.read(assignment{name: key, text: spelling})
+		if err == nil && read == value && rest == "" {
+			return spelling, ""
+		}
+	}
+	return "", "No kind of quotes keeps its value for " + dialect.Reader()
+}
+
+func whyLiteralOmits(key, value string) string {
+	switch {
+	case strings.ContainsAny(value, "\r\n"):
+		return "Its value contains a line break"
+	case len(key)+len("=")+len(value) > maxLiteralLine:
+		return "Its line would be 64 KiB or longer"
+	}
+	return ""
 }
 
 func asString(value any) string {
@@ -75,10 +119,10 @@ func asString(value any) string {
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
-func whyOmitted(key, value string) string {
+func whyShellOmits(key, value string) string {
 	switch {
-	case !variableName().MatchString(key):
-		return "Not a valid variable name"
+	case !isVariableName(key):
+		return invalidName
 	case shellVariable().MatchString(key):
 		return "The shell reserves this variable name"
 	case zshInteger().MatchString(key) && strings.Trim(value, "0123456789") != "":
@@ -86,13 +130,26 @@ func whyOmitted(key, value string) string {
 	case zshPrompt().MatchString(key) && strings.ContainsAny(value, "$`"):
 		return "zsh could run a command from this prompt variable"
 	case strings.Contains(value, "\x00"):
-		return "Its value contains a NUL character"
+		return containsNUL
 	}
 	return ""
 }
 
-func quote(value string) string {
-	if plainValue().MatchString(value) {
+// isPlain reports whether every dialect reads the value without quotes. Shells expand "~", and zsh "=", at the start of a path.
+// An interactive shell expands "!", and some locales split words inside characters that are not ASCII.
+func isPlain(value string) bool {
+	mayExpand := startsWithAny(value, "~=") || strings.Contains(value, ":~") || strings.Contains(value, ":=") ||
+		strings.Contains(value, "=~")
+
+	// Unquoted, a=1,b=2 would be refused as a connection string.
+	first, others, _ := strings.Cut(value, ",")
+	resemblesPairs := strings.Contains(others, "=") && !strings.Contains(strings.TrimRight(first, "="), "=")
+
+	return !mayExpand && !resemblesPairs && containsOnly(value, letters+digits+"_@%+:,./-=~^?*[]")
+}
+
+func quoteForShell(value string) string {
+	if isPlain(value) {
 		return value
 	}
 

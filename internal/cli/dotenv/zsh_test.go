@@ -11,6 +11,20 @@ import (
 )
 
 func TestZshVariablesRunNothing(t *testing.T) {
+	installZsh(t)
+
+	data := map[string]any{}
+	for name := range strings.FieldsSeq(runShell(t, "zsh", "print ${(k)parameters}", "")) {
+		data[name] = "path[$(:>ran)1]"
+	}
+	text, _ := Format(data, "")
+
+	// Each line has a subshell, because zsh stops at a read-only variable.
+	runShell(t, "zsh", `while read -r line; do (eval "$line"); done <file.env; true`, text)
+}
+
+func installZsh(t *testing.T) {
+	t.Helper()
 	isInstalled := func() bool {
 		_, err := exec.LookPath("zsh")
 		return err == nil
@@ -18,13 +32,4 @@ func TestZshVariablesRunNothing(t *testing.T) {
 	if err := apt.Install("zsh", "", isInstalled); err != nil {
 		t.Fatal(err)
 	}
-
-	data := map[string]any{}
-	for name := range strings.FieldsSeq(runShell(t, "zsh", "print ${(k)parameters}", "")) {
-		data[name] = "path[$(:>ran)1]"
-	}
-	text, _ := Format(data)
-
-	// Each line has a subshell, because zsh stops at a read-only variable.
-	runShell(t, "zsh", `while read -r line; do (eval "$line"); done <file.env; true`, text)
 }

@@ -30,12 +30,48 @@ func TestKVImportsEnvFiles(t *testing.T) {
 		`[default]\na=b\n`:            "not JSON",
 		`{"a":"b=c",}`:                "remove the comma",
 		`// a=b\n{}`:                  "does not allow comments",
+		`Server=db;Password=x\n`:      "connection string{any}key=@file",
+		`host=db password=x`:          "connection string{any}-dialect",
 		`null`:                        "the input is null",
 	} {
 		run := asRoot + "printf -- '" + content + "' | " + put + "-"
 		steps = append(steps, step{run: run, code: 1, stderr: "{any}" + cause + "{any}\n"})
 	}
 	startDev(t).runSteps(t, append(steps, step{run: asRoot + "vault kv get -format=env secret/a", stdout: "A=kept\n"}))
+}
+
+func TestEnvDialects(t *testing.T) {
+	t.Parallel()
+	const put = asRoot + "vault kv put "
+	const field = " >/dev/null && vault kv get -field=A secret/a"
+	const get = asRoot + "vault kv get -format=env "
+	const run = asRoot + "vault run -env-file=.env "
+	const warning = "WARNING! {any}Line 1, A: “$$” was kept{any}-dialect=compose{any}\n"
+	startDev(t).runSteps(t, []step{
+		{run: `echo 'A=$$2b$$10$$abc' >.env`},
+		{run: put + "secret/a @.env" + field, stdout: "$$2b$$10$$abc", stderr: warning},
+		{run: put + "-dialect=compose secret/a @.env" + field, stdout: "$2b$10$abc"},
+		{run: asRoot + "vault kv patch -dialect=node secret/a @.env" + field, stdout: "$$2b$$10$$abc"},
+		{run: put + "-dialect=shell secret/a @.env", code: 1, stderr: "{any}line 1, A: for a shell{any}never expanded{any}\n"},
+		{run: run + "printenv A", stdout: "$$2b$$10$$abc\n", stderr: warning},
+		{run: run + "-dialect=compose printenv A", stdout: "$2b$10$abc\n"},
+
+		{run: `echo 'B=vault:secret/a#A' >.env`},
+		{run: run + "printenv B", stdout: "$$2b$$10$$abc\n"},
+		{run: run + "-dialect=node printenv B", code: 1, stderr: "{any}put a reference in quotes{any}\n"},
+
+		{run: "echo 'A=Server=db;Password=x' >.env"},
+		{run: put + "secret/a @.env" + field, stdout: "Server=db;Password=x", stderr: "WARNING! {any}\n"},
+		{run: asRoot + "echo 'A=db;B=x' | vault kv put -dialect=literal secret/a -" + field, stdout: "db;B=x"},
+
+		{run: put + `secret/a "A=it's \$5" B=YQ== >/dev/null`},
+		{run: get + "secret/a", stdout: `A='it'\''s $5'` + "\nB=YQ==\n"},
+		{run: get + "-dialect=compose secret/a", stdout: `A="it's $$5"` + "\nB=YQ==\n"},
+		{run: get + "-dialect=literal secret/a", stdout: "A=it's $5\nB=YQ==\n"},
+		{run: asRoot + "vault kv get -dialect=literal secret/a", code: 1, stderr: "{any}add -format=env\n"},
+		{run: asRoot + "echo a | vault kv put secret/a A=- >/dev/null"},
+		{run: get + "-dialect=literal secret/a", code: 1, stderr: "Nothing was printed{any}\n  \"A\": {any}line break\n{any}\n"},
+	})
 }
 
 func TestKVExportsAllKeysOrNone(t *testing.T) {

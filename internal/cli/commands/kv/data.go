@@ -12,17 +12,18 @@ key=value. "key=@file" reads the value from a file, and "key=-" reads it from st
 for byte. If it is not UTF-8, encode it as base64 first.
 
 "@file" and "-" read a whole JSON object or .env file. A .env file has NAME=value lines, and no variable in it is
-expanded. Single quotes keep a value exactly. Double quotes allow escapes, such as \n.
+expanded. Single quotes keep a value exactly. Double quotes allow escapes, such as \n. A line that Docker
+Compose, Node.js or a shell would read differently gets a warning. With -dialect, it is read their way, or refused.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json
-    $ {cmd} -mount=secret app @.env
+    $ {cmd} -mount=secret -dialect=compose app @.env
 
 On a terminal, "key=-" prompts without echo, and Enter is not stored. If you paste several lines, finish with
 Ctrl-D. They keep all their newlines. To type several lines, pass -non-interactive, which reads stdin until Ctrl-D.`
 
 // declareDataFlags adds the flags that say how to read the data.
-func declareDataFlags(*flag.FlagSet) {}
+func declareDataFlags(f *flag.FlagSet) { cli.DialectFlag(f) }
 
 // kvData is the data after the key.
 func kvData(c *cli.Call) (map[string]any, error) {

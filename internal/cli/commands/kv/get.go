@@ -23,6 +23,9 @@ Prints a secret. Use -field to print only one value, and -version to print an ol
 -format=env prints a .env file, which sh, bash and zsh can source without running a command. It can set variables
 such as PATH. In zsh, names such as USERNAME, GID, path and status are special: use "vault run" for those keys.
 
+Values are quoted where needed. "kubectl --from-env-file" and "docker run --env-file" would keep the quotes, so
+pass -dialect=literal for them. The dialects compose and node suit those readers. Never source these three.
+
 Values that are not strings are printed as JSON. If a key cannot be a shell variable, the command fails and prints
 nothing to stdout. Check the exit code before you use the output:
 
@@ -34,6 +37,7 @@ nothing to stdout. Check the exit code before you use the output:
 			var snapshot cli.SnapshotID
 			cli.MountFlag(f, &mount)
 			snapshot.RegisterFlags(f)
+			cli.DialectFlag(f)
 			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
 			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
 				if err := checkEnvFlags(c, target, version); err != nil {

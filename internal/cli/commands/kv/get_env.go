@@ -13,6 +13,8 @@ import (
 // checkEnvFlags refuses flags that "kv get -format=env" cannot apply. A .env file has no metadata that would reveal a wrong version.
 func checkEnvFlags(c *cli.Call, target cli.KVPath, version int) error {
 	switch {
+	case c.Options.Format != "env" && c.Dialect() != "":
+		return cli.Usagef("-dialect applies only to a .env file: add -format=env")
 	case c.Options.Format != "env":
 		return nil
 	case c.Options.WrapTTL.Duration != 0:
@@ -40,7 +42,7 @@ func printEnv(c *cli.Call, data map[string]any, path string) error {
 		data = map[string]any{key: value}
 	}
 
-	text, omitted := dotenv.Format(data)
+	text, omitted := dotenv.Format(data, c.Dialect())
 	if len(omitted) > 0 {
 		var reasons strings.Builder
 		for _, o := range omitted {
@@ -52,6 +54,9 @@ func printEnv(c *cli.Call, data map[string]any, path string) error {
 
 	warnOfNonStrings(c, data)
 	warnOfReferences(c, data)
+	if c.ErrIsTerminal && c.Dialect() == "" {
+		warnOfOtherReaders(c, text)
+	}
 	if _, err := io.WriteString(c.Stdout, text); err != nil {
 		return cli.Usagef("Error writing the .env file, which may be incomplete: %w", err)
 	}
@@ -66,6 +71,25 @@ func warnOfNonStrings(c *cli.Call, data map[string]any) {
 
 	if len(keys) > 0 {
 		c.Warn("WARNING! A .env file holds only strings, so these values are printed as JSON: " + strings.Join(keys, ", "))
+	}
+}
+
+// warnOfOtherReaders names the values that have no spelling which a shell shares with Compose and Node.js.
+func warnOfOtherReaders(c *cli.Call, text string) {
+	_, warnings, _ := dotenv.Parse([]byte(text), "") // it reads all that Format writes
+
+	for _, dialect := range []dotenv.Dialect{dotenv.Compose, dotenv.Node} {
+		var keys []string
+		for _, warning := range warnings {
+			if slices.Contains(warning.Differing, dialect) {
+				keys = append(keys, warning.Name)
+			}
+		}
+
+		if len(keys) > 0 {
+			c.Warn(fmt.Sprintf("WARNING! %s may misread these values, which are quoted for a shell: %s. For it, pass -dialect=%s.",
+				dialect.Reader(), strings.Join(keys, ", "), dialect))
+		}
 	}
 }
 

@@ -22,13 +22,14 @@ type fileVariable struct {
 
 func declareEnvFileFlags(f *flag.FlagSet, files *cli.Values) {
 	f.Var(files, "env-file", "`File` with lines of the form NAME=VALUE or NAME=vault:PATH#FIELD. May be repeated.")
+	cli.DialectFlag(f)
 }
 
 // parseEnvFiles returns the last assignment of each name.
 func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error) {
 	variables := map[string]fileVariable{}
 	for _, file := range files {
-		entries, warnings, err := loadEnvFile(file)
+		entries, warnings, err := loadEnvFile(file, c.Dialect())
 		if err != nil {
 			return nil, cli.Usagef("Error reading -env-file %q: %w", file, err)
 		}
@@ -40,6 +41,10 @@ func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error)
 		for _, entry := range entries {
 			location := fmt.Sprintf("%q, line %d, %s", file, entry.Line, entry.Name)
 			value, err := dotenv.ParseValue(entry.Value)
+			mayHaveLostField := c.Dialect() == dotenv.Node && !entry.Quoted
+			if err != nil && mayHaveLostField {
+				return nil, cli.Usagef("%s: %w. For Node.js, \"#\" starts a comment, so put a reference in quotes", location, err)
+			}
 			if err != nil {
 				return nil, cli.Usagef("%s: %w", location, err)
 			}
@@ -51,14 +56,14 @@ func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error)
 		for _, warning := range warnings {
 			isAboutFieldSeparator := isReference[warning.Line] && warning.Problem == dotenv.HashKept
 			if !isAboutFieldSeparator {
-				c.Warn(fmt.Sprintf("WARNING! %q: %s", file, warning))
+				c.Warn(fmt.Sprintf("WARNING! %q: %s", file, cli.EnvWarning(warning)))
 			}
 		}
 	}
 	return variables, nil
 }
 
-func loadEnvFile(name string) (entries []dotenv.Entry, warnings []dotenv.Warning, err error) {
+func loadEnvFile(name string, dialect dotenv.Dialect) (entries []dotenv.Entry, warnings []dotenv.Warning, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, nil, errors.Unwrap(err) // the caller names the file
@@ -72,7 +77,7 @@ func loadEnvFile(name string) (entries []dotenv.Entry, warnings []dotenv.Warning
 	if len(content) > maxEnvFileSize {
 		return nil, nil, fmt.Errorf("it is larger than %d MiB: check that it is a .env file", maxEnvFileSize>>20)
 	}
-	return dotenv.Parse(content)
+	return dotenv.Parse(content, dialect)
 }
 
 // addFileVariables adds the variables that no -env flag has set. It never reads an overridden reference.
