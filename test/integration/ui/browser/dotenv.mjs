@@ -42,6 +42,23 @@ export async function backslashes() {
   equal(await stored('env-backslashes'), { DB_PASSWORD: 'x7\\Kq9', DB_USER: 'CORP\\svc', PEM: 'a\nb' }, 'the values')
 }
 
+/** Choosing the file's program replaces a warning with that program's value. */
+export async function dialect() {
+  const page = await enter(keys.root, '/secrets/secret%2F/create/')
+  await page.getByLabel('Path').fill('env-compose')
+  await page.getByRole('button', { name: 'Import from a file…' }).click()
+  await page.getByLabel('Text of the file').fill('HASH=$$2b$$10$$abc')
+  const warning = page.getByText('Docker Compose reads it as one')
+  await warning.waitFor()
+  await both(page, 'env-dialect')
+  await page.getByLabel('The .env file is written for').selectOption('compose')
+  await warning.waitFor({ state: 'detached' })
+  await page.getByRole('button', { name: 'Add these keys' }).click()
+  await save(page)
+  await page.getByRole('heading', { name: 'env-compose', level: 1 }).waitFor()
+  equal(await stored('env-compose'), { HASH: '$2b$10$abc' }, 'the secret')
+}
+
 /** A file that is pasted into a key field is split into rows, or refused. */
 export async function pastedAsKey() {
   const page = await enter(keys.root, '/secrets/secret%2F/create/')

@@ -83,6 +83,7 @@ const parts = {
     ['keys of a file', dotenv.utf16File],
     ['a .env file is downloaded and imported', dotenv.roundTrip],
     ['a .env file keeps its backslashes', dotenv.backslashes],
+    ['a .env file is read as Compose reads it', dotenv.dialect],
     ['a .env file is pasted as a key', dotenv.pastedAsKey],
     ['links of the other UI', links.vaultUrls],
     ['forms of a new method', authMethods.formsOfNewMethod],

@@ -39,7 +39,7 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
     try {
       const parsed = read(text)
       onChange(withPasted(draft, id, parsed.data))
-      setWarnings(parsed.warnings)
+      setWarnings(parsed.warnings.length > 0 ? [...parsed.warnings, 'To read the text as its program does, use “Import from a file…”.'] : [])
     } catch (problem) {
       setWarnings([`Nothing was pasted: the text looks like a file rather than a key name, but is not valid .env or JSON. ${(problem as Error).message}`])
     }

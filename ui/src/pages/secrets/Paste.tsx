@@ -1,12 +1,22 @@
 import { type DragEvent, useState } from 'react'
-import { Button, Dialog, Note, TextArea } from '../../kit'
+import { Button, Dialog, Note, Select, TextArea } from '../../kit'
 import type { Data } from './data'
+import type { Dialect } from './dotenv-dialects'
 import { decode, read } from './paste'
+
+const dialects: { value: Dialect | ''; label: string }[] = [
+  { value: '', label: 'Unknown: warn where programs differ' },
+  { value: 'compose', label: 'Docker Compose' },
+  { value: 'node', label: 'Node.js or dotenv' },
+  { value: 'shell', label: 'A shell' },
+  { value: 'literal', label: 'kubectl or docker run, which keep quotes' },
+]
 
 /** Takes the keys of a .env or JSON file, and shows them before they are used. */
 export function Paste({ onTake, onClose }: { onTake: (data: Data) => void; onClose: () => void }) {
   const [text, setText] = useState('')
   const [problem, setProblem] = useState('')
+  const [dialect, setDialect] = useState<Dialect | ''>('')
   const load = async (file: File | undefined) => {
     setProblem('')
     if (!file) return
@@ -20,7 +30,7 @@ export function Paste({ onTake, onClose }: { onTake: (data: Data) => void; onClo
     e.preventDefault()
     void load(e.dataTransfer.files[0])
   }
-  const found = keysOf(text)
+  const found = keysOf(text, dialect || undefined)
   return (
     <Dialog title="Paste a .env or JSON file" onClose={onClose} wide>
       <section onDragOver={(e) => e.preventDefault()} onDrop={drop} aria-label="Drop a file here">
@@ -35,6 +45,13 @@ export function Paste({ onTake, onClose }: { onTake: (data: Data) => void; onClo
         />
         <input type="file" aria-label="Choose a file" onChange={(e) => void load(e.target.files?.[0])} />
       </section>
+      <Select
+        label="The .env file is written for"
+        hint="If a line gets a warning, choose the program. The values are then exactly those that it reads."
+        options={dialects}
+        value={dialect}
+        onChange={(value) => setDialect(value as Dialect | '')}
+      />
       {found.data && (
         <p role="status">
           Keys: <span className="code break">{Object.keys(found.data).join(', ')}</span>
@@ -63,10 +80,10 @@ export function Warnings({ of = [] }: { of?: string[] }) {
   )
 }
 
-function keysOf(text: string): { data?: Data; warnings?: string[]; problem?: string } {
+function keysOf(text: string, dialect?: Dialect): { data?: Data; warnings?: string[]; problem?: string } {
   if (!text.trim()) return {}
   try {
-    return read(text)
+    return read(text, dialect)
   } catch (e) {
     return { problem: (e as Error).message }
   }

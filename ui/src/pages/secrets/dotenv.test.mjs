@@ -19,12 +19,23 @@ const shellVariables = execFileSync('bash', ['--norc', '-c', 'true | true; f() {
   .trim()
   .split('\n')
 
-test.each(vectors.read)('reads $name', ({ text, data, warnings = [], error }) => {
-  if (error) expect(() => parseEnv(text)).toThrow(error)
-  else expect(parseEnv(text)).toEqual({ data, warnings })
+test.each(vectors.read)('reads $name', ({ text, dialect, data, warnings = [], error }) => {
+  if (error) expect(() => parseEnv(text, dialect)).toThrow(error)
+  else expect(parseEnv(text, dialect)).toEqual({ data, warnings })
 })
 
-test.each(vectors.write)('writes $name', ({ data, text, omitted = [] }) => {
+// internal/cli/dotenv checks these values against the real programs.
+test.each(vectors.lines)('reads $text in each dialect', ({ text, warns, values }) => {
+  for (const dialect of ['', 'compose', 'node', 'shell', 'literal']) {
+    const read = () => Object.values(parseEnv(text, dialect || undefined).data)[0]
+    if (dialect in values) expect(read(), dialect).toBe(values[dialect])
+    else expect(read, dialect).toThrow(/^Line \d/)
+  }
+  if ('' in values) expect(parseEnv(text).warnings.length > 0).toBe(warns)
+})
+
+// Only the CLI writes other dialects.
+test.each(vectors.write.filter(({ dialect }) => !dialect))('writes $name', ({ data, text, omitted = [] }) => {
   expect(formatEnv(data)).toEqual({ text, omitted })
 })
 
@@ -55,8 +66,7 @@ function expectExact(data, message) {
   const kept = Object.entries(data).filter(([key]) => !omitted.some((o) => o.key === key))
   const keys = kept.map(([key]) => key)
   for (const shell of ['bash', 'sh']) expect(source(shell, text, keys), `${shell}, ${message}`).toEqual(kept)
-  const parsed = parseEnv(text)
-  expect([Object.entries(parsed.data), parsed.warnings], `import, ${message}`).toEqual([kept, []])
+  for (const dialect of [undefined, 'shell']) expect(Object.entries(parseEnv(text, dialect).data), `import, ${message}`).toEqual(kept)
   return omitted
 }
 

@@ -1,7 +1,8 @@
 import { asText, type Data } from './data'
+import { type Assignment, type Dialect, notAssignment, readAs, readers, skipBlank } from './dotenv-dialects'
 
-// Reads and writes .env files. There is no standard: shells and npm's dotenv read the same file differently. A file that we write is
-// exact for a POSIX shell, and for dotenv wherever one spelling suits both. Reading expands and runs nothing.
+// Reads and writes .env files. There is no standard: shells, Docker Compose and Node.js read the same file differently. A file that we
+// write is exact for a POSIX shell, and for dotenv wherever one spelling suits both. Reading expands and runs nothing.
 // internal/cli/dotenv does the same for the CLI. Change both, and their test vectors.
 
 export interface Parsed {
@@ -11,9 +12,10 @@ export interface Parsed {
 }
 
 const blank = /[ \t]*(?:#[^\r\n]*)?(?:[\r\n]|$)/y
-const assignment = /[ \t]*(?:export[ \t]+)?([\p{L}\p{N}_.:/-]+)[ \t]*=([ \t]*)/uy
+const assignment = /[ \t]*(export[ \t]+)?([\p{L}\p{N}_.:/-]+)([ \t]*)=/uy
+const beforeQuote = /[ \t]*(?=['"])/y
 const quotedPart = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\(')/y
-const restOfLine = /([^\r\n]*)\n?/y
+const restOfLine = /([^\r\n]*)[\r\n]?/y
 // openssl and base64 wrap their output at 64 and 76 columns. The padding makes the last line look like an assignment.
 const fullBase64Line = /^(?:[A-Za-z0-9+/]{64}|[A-Za-z0-9+/]{76})$/
 const lastBase64Line = /^(?:[A-Za-z0-9/]{4})*[A-Za-z0-9/]{2}[A-Za-z0-9/=]=(?:\n|$)/
@@ -22,36 +24,83 @@ const escapes: Record<string, string> = { n: '\n', r: '\r', '\\': '\\', '"': '"'
 const expansion = /\$[{(A-Z]/
 const notExpanded = '“$” was kept, because variables are not expanded. Write the full value, or use single quotes if the “$” belongs to it.'
 
-/** Parses a .env file. Throws an Error that names the line. */
-export function parseEnv(file: string): Parsed {
+/** Parses a .env file. With a dialect, each line is read as its programs do, and there are no warnings. Throws an Error that names the line. */
+export function parseEnv(file: string, dialect?: Dialect): Parsed {
   // In a file with LF, a lone CR stays, because between quotes it is part of the value.
-  const text = file.replace(file.includes('\n') ? /\r\n/g : /\r/g, '\n')
+  const text = dialect ? file : file.replace(file.includes('\n') ? /\r\n/g : /\r/g, '\n')
+  const hadCRLF = file.includes('\r\n')
   const values = new Map<string, string>()
   const warnings: string[] = []
   let at = 0
   let line = 1
+  const advanceTo = (end: number) => {
+    line += text.slice(at, end).split('\n').length - 1
+    at = end
+  }
   const take: Take = (pattern) => {
     pattern.lastIndex = at
     const match = pattern.exec(text)
-    at += match?.[0].length ?? 0
-    line += (match?.[0] ?? '').split('\n').length - 1
+    if (match) advanceTo(pattern.lastIndex)
     return match
   }
+
   while (at < text.length) {
-    if (take(blank)) continue
+    const start = at
     const where = `Line ${line}`
-    const [, name, gap = ''] = take(assignment) ?? []
+    if (take(blank)) {
+      const refusal = dialect && skipBlank(dialect, text.slice(start)).refusal
+      if (refusal) throw new Error(`${where}: for ${readers[dialect]}, ${refusal}.`)
+      continue
+    }
+
+    const [, prefix = '', name, space] = take(assignment) ?? []
     if (!name) throw new Error(`${where} is not in the form NAME=value.`)
-    const read = /['"]/.test(text[at] ?? '') ? readQuoted(take) : readBare(gap + (take(restOfLine)?.[1] ?? ''), text.slice(at))
+    const head = { name, prefix, spaceAfterName: space !== '' }
+
+    if (dialect) {
+      const read = readAs(dialect, { ...head, text: text.slice(at) })
+      if (read.refusal !== undefined) throw new Error(`${where}, ${name}: for ${readers[dialect]}, ${read.refusal}.`)
+      values.set(name, read.value)
+      advanceTo(text.length - read.rest.length)
+      continue
+    }
+
+    const valueStart = at
+    const read = take(beforeQuote) ? readQuoted(take) : readBare(take(restOfLine)?.[1] ?? '', text.slice(at))
     if (!read)
       throw new Error(
         `${where}: the quotes around the value of ${name} do not match. End the value with a matching quote. Only a comment can follow that quote.`,
       )
-    if (read.warning) warnings.push(`${where}, ${name}: ${read.warning}`)
+
+    const warning = compareDialects({ ...head, text: text.slice(valueStart, at) }, read, hadCRLF)
+    if (warning) warnings.push(`${where}, ${name}: ${warning}`)
     if (values.has(name)) warnings.push(`${where}, ${name}: this key is set more than once. The last value is used.`)
     values.set(name, read.value)
   }
   return { data: Object.fromEntries(values), warnings }
+}
+
+/** The warning for a value. The assignment has LF line ends: a shell would keep the CR of a Windows file, but nobody means that. */
+function compareDialects(line: Assignment, { value, warning }: Value, hadCRLF: boolean): string | undefined {
+  const lostCR = hadCRLF && line.text.slice(0, -1).includes('\n')
+  const differing = (['compose', 'node', 'shell'] as const).filter((dialect) => {
+    const theirs = readAs(dialect, line)
+    const keepsCR = lostCR && dialect === 'compose'
+    return theirs !== notAssignment && (theirs.value !== value || theirs.rest !== '' || keepsCR)
+  })
+  if (differing.length === 0) return warning
+
+  const composeInterpolates = differing.includes('compose') && !/^[ \t]*'/.test(line.text)
+  if (composeInterpolates && value.includes('$$')) return '“$$” was kept, but Docker Compose reads it as one “$”. To keep both, use single quotes.'
+  if (warning) return warning
+  if (composeInterpolates && /\$[A-Za-z_]/.test(value)) return notExpanded
+  if (readAs('compose', line).value?.includes('#') && !value.includes('#'))
+    return '“#” was read as the start of a comment, but Docker Compose keeps it in the value. Move the comment to its own line.'
+  if (lostCR) return 'the Windows line ends in this value were read as LF, but Docker Compose keeps them.'
+
+  const difference = `${differing.map((dialect) => readers[dialect]).join(' or ')} may read this line differently.`
+  const quotesHelp = !/^[ \t]*['"]/.test(line.text) && !isPlain(value)
+  return quotesHelp ? `${difference} To keep the value as it is, use single quotes.` : difference
 }
 
 type Take = (pattern: RegExp) => RegExpExecArray | null
@@ -113,8 +162,16 @@ function whyOmitted(key: string, value: string): string | undefined {
   return value.includes('\0') ? 'Its value contains a NUL character' : undefined
 }
 
+/** Whether every dialect reads the value without quotes. An interactive shell expands "!", and some locales split words outside ASCII. */
+function isPlain(value: string): boolean {
+  const mayExpand = /(?:^|:)[~=]|=~/.test(value)
+  // Unquoted, "kv put" would refuse a=1,b=2 as a connection string.
+  const resemblesPairs = /^[^=,]*=*,.*=/.test(value)
+  return !mayExpand && !resemblesPairs && /^[\w@%+:,./=~^?*[\]-]*$/.test(value)
+}
+
 function quote(value: string): string {
-  if (/^[\w@%+:,./-]*$/.test(value)) return value
+  if (isPlain(value)) return value
   // dotenv does not understand '\'', so use double quotes if neither it nor a shell changes anything in them. bash may drop a
   // control character after a backslash.
   if (value.includes("'") && !/["$`\r]|\\(?:[\\nr\p{Cc}]|$)/u.test(value)) return `"${value}"`

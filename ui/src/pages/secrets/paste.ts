@@ -1,4 +1,5 @@
 import { type Parsed, parseEnv } from './dotenv'
+import type { Dialect } from './dotenv-dialects'
 import { dataOf } from './draft'
 
 /** Reads a file as people save it: UTF-8, or UTF-16 with a byte-order mark. Other encodings are refused, lest a password change. */
@@ -12,7 +13,7 @@ export function decode(bytes: Uint8Array): string {
 }
 
 /** The keys and values of a JSON object, or of a .env file. */
-export function read(text: string): Parsed {
+export function read(text: string, dialect?: Dialect): Parsed {
   const clean = text.replace(/^\uFEFF/, '')
   if (!clean.trim()) throw new Error('The file is empty.')
   if (/^\s*[[{]/.test(clean)) {
@@ -20,7 +21,7 @@ export function read(text: string): Parsed {
     if (!data) throw new Error(problem)
     return { data, warnings: [] }
   }
-  const parsed = parseEnv(clean)
+  const parsed = parseEnv(clean, dialect)
   if (Object.keys(parsed.data).length === 0) throw new Error('The file contains only comments, and no line in the form NAME=value.')
   return parsed
 }
