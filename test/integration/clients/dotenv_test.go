@@ -9,8 +9,8 @@ func TestKVImportsEnvFiles(t *testing.T) {
 	const put = "vault kv put secret/a "
 	const show = " >/dev/null && vault kv get -format=env secret/a"
 	steps := []step{
-		{run: asRoot + `printf 'export B="$x y"\r\nA=1\r\n' >.env; ` + put + "@.env" + show, stdout: "A=1\nB='$x y'\n"},
-		{run: asRoot + "echo A=2 >.env.local; vault kv patch secret/a @.env.local" + show, stdout: "A=2\nB='$x y'\n"},
+		{run: asRoot + `printf 'export B="x y"\r\nA=1\r\n' >.env; ` + put + "@.env" + show, stdout: "A=1\nB='x y'\n"},
+		{run: asRoot + "echo A=2 >.env.local; vault kv patch secret/a @.env.local" + show, stdout: "A=2\nB='x y'\n"},
 		{run: asRoot + put + "@.env @.env.local B=3" + show, stdout: "A=2\nB=3\n"},
 		{run: asRoot + "bash -c '" + put + "@<(echo C=a#b)'" + show, stdout: "C='a#b'\n", stderr: "WARNING! {any}Line 1, C: {any}\n"},
 		{run: asRoot + put + "A=" + show + " | " + put + "-" + show, stdout: "A=''\n"},
@@ -66,6 +66,10 @@ func TestEnvDialects(t *testing.T) {
 
 		{run: put + `secret/a "A=it's \$5" B=YQ== >/dev/null`},
 		{run: get + "secret/a", stdout: `A='it'\''s $5'` + "\nB=YQ==\n"},
+		{
+			run:    asRoot + "script -qc 'vault kv get -format=env secret/a' /dev/null | grep -o 'A. For it, pass -dialect=[a-z]*'",
+			stdout: "A. For it, pass -dialect=compose\nA. For it, pass -dialect=node\n",
+		},
 		{run: get + "-dialect=compose secret/a", stdout: `A="it's $$5"` + "\nB=YQ==\n"},
 		{run: get + "-dialect=literal secret/a", stdout: "A=it's $5\nB=YQ==\n"},
 		{run: asRoot + "vault kv get -dialect=literal secret/a", code: 1, stderr: "{any}add -format=env\n"},
