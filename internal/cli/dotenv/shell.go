@@ -15,6 +15,9 @@ var (
 	// dropShellEscapes leaves the characters that are special in double quotes. A space keeps a "$" apart from what follows.
 	dropShellEscapes = strings.NewReplacer(`\\`, " ", `\"`, " ", `\$`, " ", "\\`", " ")
 
+	// In sh, an assignment before one of these commands lasts.
+	specialBuiltins = strings.Fields("break continue eval exec exit export readonly return set shift times trap unset")
+
 	errShellSyntax = errors.New("the value has a space or a special character outside single quotes. Put the value in single quotes")
 )
 
@@ -113,12 +116,17 @@ func startsShellExpansion(text string) bool {
 // startsWithCommand reports whether a shell would run the first word, as in GREETING=hello world. Such a file is not for a shell.
 func startsWithCommand(text string) bool {
 	word, rest := cutBeforeAny(trimIndent(text), shellWordEnd)
-	mayDoNothing := containsOnly(word, `:.'"`) || strings.ContainsAny(word, "$`\\")
-	isRedirection := startsWithAny(rest, "<>")
-	if mayDoNothing || isRedirection {
+	if _, isLastWord := skipComment(rest); isLastWord && word == "-" { // in zsh, it only modifies a command
 		return false
 	}
 
-	name, _ := cutBeforeAny(word, "=+[")
-	return name == word || !isVariableName(name)
+	mayDoNothing := containsOnly(word, `:.'"`) || strings.ContainsAny(word, "$`\\")
+	isRedirection := startsWithAny(rest, "<>")
+	if mayDoNothing || isRedirection || slices.Contains(specialBuiltins, word) {
+		return false
+	}
+
+	afterName := strings.TrimLeftFunc(word, func(r rune) bool { return r >= utf8.RuneSelf || isVariableName("_"+string(r)) })
+	isAssignment := afterName != word && startsWithAny(afterName, "=+[") // zsh allows names beyond ASCII
+	return !isAssignment
 }

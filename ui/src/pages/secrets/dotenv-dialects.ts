@@ -172,7 +172,12 @@ function readShellQuoted(text: string): Reading {
 /** Whether a shell would run the first word, as in GREETING=hello world. Such a file is not for a shell. */
 function startsWithCommand(text: string): boolean {
   const [word, rest] = cutBefore(shellWordEnd, text.replace(/^[ \t]+/, ''))
+  if (word === '-' && blankLine.test(rest)) return false // in zsh, it only modifies a command
+
   const mayDoNothing = /^[:.'"]*$|[$`\\]/.test(word)
   const isRedirection = /^[<>]/.test(rest)
-  return !mayDoNothing && !isRedirection && !/^[A-Za-z_]\w*[=+[]/.test(word)
+  // In sh, an assignment before one of these commands lasts.
+  const isSpecialBuiltin = /^(?:break|continue|eval|exec|exit|export|readonly|return|set|shift|times|trap|unset)$/.test(word)
+  const isAssignment = /^[\w\u0080-\uffff]+[=+[]/.test(word) // zsh allows names beyond ASCII
+  return !mayDoNothing && !isRedirection && !isSpecialBuiltin && !isAssignment
 }
