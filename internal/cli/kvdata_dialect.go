@@ -11,11 +11,12 @@ import (
 func DialectFlag(f *flag.FlagSet) {
 	f.Var(new(dotenv.Dialect), "dialect", "`Syntax` of the .env file: compose (Docker Compose), node (Node.js and dotenv), shell, "+
 		"or literal (kubectl and docker run, which keep quotes).")
+	Offer(f, "dialect", dotenv.DialectNames()...)
 }
 
 // Dialect returns the value of the flag that DialectFlag declared.
 func (c *Call) Dialect() dotenv.Dialect {
-	return *c.Flags.Lookup("dialect").Value.(*dotenv.Dialect)
+	return *declaredValue(c.Flags.Lookup("dialect")).(*dotenv.Dialect)
 }
 
 // EnvWarning returns a warning about a line of a .env file, with the flags that cure it.
