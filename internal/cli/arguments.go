@@ -86,10 +86,7 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 		if _, isFormat := LateFormat(words[0]); isFormat && ignoresLateFormat {
 			continue
 		}
-		if f := lookupFlag(flags, words[0]); f != nil && c.Max < 0 && redirectsToken(f.Name) {
-			return nil, Usagef(`Put -%s before the first argument. If it is an argument, put "--" before it`, f.Name)
-		}
-		if err := spelling.ParseFlags(flags, words); err != nil {
+		if err := c.parseLateFlag(flags, words); err != nil {
 			return nil, err
 		}
 	}
@@ -102,9 +99,22 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 	return line.arguments(), nil
 }
 
-// redirectsToken reports whether a flag decides who receives the token. It must not stand among data, which a script may take from a file.
-func redirectsToken(name string) bool {
-	return slices.Contains(serverFlags(), name) && name != "namespace" && name != "ns"
+// parseLateFlag refuses to change the server from among a command's data, which a script may take from a file.
+func (c *Command) parseLateFlag(flags *flag.FlagSet, words flagWords) error {
+	f := lookupFlag(flags, words[0])
+	selectsServer := f != nil && slices.Contains([]string{"address", "agent-address", "context"}, f.Name)
+	if takesData := c.Max < 0; !takesData || !selectsServer {
+		return spelling.ParseFlags(flags, words)
+	}
+
+	before := f.Value.String()
+	if err := spelling.ParseFlags(flags, words); err != nil {
+		return err
+	}
+	if f.Value.String() != before {
+		return Usagef(`Put -%s before the first argument. If it is an argument, put "--" before it`, f.Name)
+	}
+	return nil
 }
 
 // LateFormat returns the format if arg is -format= with a valid one.
@@ -115,7 +125,7 @@ func LateFormat(arg string) (string, bool) {
 }
 
 // checkMistypedFlag refuses an argument such as -cass=0, which would be written as data without the check that the user wanted.
-// A pair that only resembles a flag, such as --name=web, may well be data.
+// A pair that only resembles a flag may well be data, and so may another program's option, such as --count=3.
 func checkMistypedFlag(sys IO, flags *flag.FlagSet, arg string) error {
 	typed, _, isPair := strings.Cut(arg, "=")
 	name := strings.TrimLeft(typed, "-–—") // word processors replace hyphens with dashes
@@ -133,7 +143,8 @@ func checkMistypedFlag(sys IO, flags *flag.FlagSet, arg string) error {
 	}
 
 	question := "Did you mean -" + strings.Join(similar, " or -") + "?"
-	isTypo := slices.ContainsFunc(similar, func(flag string) bool { return isTypoOf(flag, strings.ToLower(name)) })
+	isLongOption := strings.HasPrefix(typed, "--")
+	isTypo := !isLongOption && slices.ContainsFunc(similar, func(flag string) bool { return isTypoOf(flag, strings.ToLower(name)) })
 	if isTypo || !isPair {
 		return fmt.Errorf("%s is not a flag of this command. %s If it is an argument, put \"--\" before it", VisibleName(typed), question)
 	}
@@ -143,13 +154,8 @@ func checkMistypedFlag(sys IO, flags *flag.FlagSet, arg string) error {
 	return nil
 }
 
-// isTypoOf reports whether typed, which is similar to name, is unlikely to be a word of its own.
+// isTypoOf reports whether typed differs from name by at most one edit or swap.
 func isTypoOf(name, typed string) bool {
-	const longName = 6 // two edits turn a shorter name into another word, such as "mfa" into "max"
-	if len(name) >= longName && !strings.Contains(name, typed) {
-		return true
-	}
-
 	for name != "" && typed != "" && name[0] == typed[0] {
 		name, typed = name[1:], typed[1:]
 	}

@@ -149,7 +149,7 @@ func Run(ctx context.Context, args []string, sys IO, root *Command, programs map
 			return Report(sys, installCompletion(sys, program, false))
 		}
 	}
-	if len(rest) == 2 && rest[0] == "help" && rest[1] == optionsTopic {
+	if len(rest) >= 2 && rest[0] == "help" && rest[1] == optionsTopic {
 		fmt.Fprintln(sys.Stdout, optionsHelp(program))
 		return ExitOK
 	}

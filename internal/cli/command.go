@@ -56,6 +56,7 @@ type Call struct {
 	Args  []string
 	Flags *flag.FlagSet
 
+	HasLateFlags  bool         // a flag follows an argument
 	Anonymous     bool         // a client was created without a token
 	Authenticated bool         // all requests carry the user's token
 	laterRules    []PolicyRule // see AlsoNeeds
@@ -146,6 +147,7 @@ func (c *Command) run(ctx context.Context, sys IO, path string, args []string) i
 		return Report(sys, err)
 	}
 	carried := &Call{Screen: Screen{sys, opts}, Words: strings.Fields(path), Args: arguments, Flags: flags}
+	carried.HasLateFlags = len(line.late) > 0
 	stopStatus := ShowStatus(carried, c.Activity, c.Status)
 	carried.resolvePathArguments(ctx)
 	err = printInterceptedRequest(ctx, carried, body(ctx, carried))

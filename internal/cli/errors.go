@@ -25,6 +25,8 @@ type Error struct {
 	Advice string // the next step
 	Next   string // a command to run, printed below Advice
 
+	ExplainsDenial bool // Advice names the likely cause of a denial, so AdviseOnDenial keeps it
+
 	// Explain sets these if the cause is an error response.
 	Status   int
 	Reasons  []string
@@ -45,6 +47,7 @@ func Explain(err error) *Error {
 	e := &Error{Code: ExitAPI, Err: err}
 	if inner, ok := errors.AsType[*Error](err); ok {
 		e.Code, e.Advice, e.Next = inner.Code, inner.Advice, inner.Next
+		e.ExplainsDenial = inner.ExplainsDenial
 		if inner.Err == nil {
 			e.Err = nil
 		}

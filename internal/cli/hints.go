@@ -21,6 +21,8 @@ func AdviseOnDenial(c *Call, err error) error {
 	case e.HasReason("invalid token"): // "policy explain" would be denied too
 		e.Advice = `The token is wrong, has expired or was revoked: run "` + c.Words[0] + ` login". VAULT_TOKEN overrides the saved token.`
 		return e
+	case e.ExplainsDenial:
+		return err
 	case !e.HasReason("permission denied") && !e.HasReason("preflight capability check"):
 		return err
 	}

@@ -33,5 +33,6 @@ func FolderError(c *Call, folder KVPath, command string) error {
 		return WithNextCommand(c, err, "This command takes one secret. To list those in the folder, run:",
 			"kv list", MountPath(folder.Name()), "-recursive")
 	}
-	return WithNextCommand(c, err, "To delete all secrets in it, after a confirmation, run:", command, MountPath(folder.Name()), "-recursive")
+	return WithNextCommand(c, err, "To delete all secrets in it, after a confirmation, run:",
+		command, MountPath(folder.Name()), "-recursive")
 }

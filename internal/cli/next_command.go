@@ -1,6 +1,10 @@
 package cli
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
 
 // WithNextCommand adds to err a command for the user to run.
 func WithNextCommand(c *Call, err error, advice, command, path string, flags ...string) error {
@@ -26,6 +30,12 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 		if c.Given(name) {
 			words = append(words, "-"+name+"="+ShellWord(c.Flags.Lookup(name).Value.String()))
 		}
+	}
+
+	namespace := c.Env(api.EnvVaultNamespace)
+	isExported := namespace == c.Options.Namespace && !c.Given("namespace", "ns")
+	if namespace != "" && isExported {
+		words = append(words, "-namespace="+ShellWord(namespace)) // the variable may be set for only this command
 	}
 
 	if strings.HasPrefix(path, "-") {

@@ -34,6 +34,8 @@ func TestFlagsAfterArguments(t *testing.T) {
 		"kv put -- secret/x -cas=1 -cass=2":       `PUT secret/data/x {"data":{"-cas":"1","-cass":"2"},"options":{}}`,
 		"kv put secret/x --name=a -max=1 -Xmx=2":  `PUT secret/data/x {"data":{"--name":"a","-Xmx":"2","-max":"1"},"options":{}}`,
 		"kv metadata put secret/x -cas-required":  `PUT secret/metadata/x {"cas_required":true}`,
+		"kv put secret/x --count=3 --fields=a":    `PUT secret/data/x {"data":{"--count":"3","--fields":"a"},"options":{}}`,
+		"write old/x -format=json":                `PUT old/x {}`,
 		"write old/x a=1 -format=json":            `PUT old/x {"a":"1"}`,
 	} {
 		server := serveSecret(t)
@@ -53,14 +55,14 @@ func TestServerFlagsAfterArguments(t *testing.T) {
 	for _, command := range []string{"kv put secret/x a=1", "write old/x a=1"} {
 		exported, named := serveSecret(t), serveSecret(t)
 		term := clitest.NewTerminal(t, exported)
-		for _, flag := range []string{" -address=" + named.URL, " --agent-address " + named.URL, " -tls-skip-verify=true"} {
+		for _, flag := range []string{" -address=" + named.URL, " --agent-address " + named.URL, " -context=none"} {
 			got := term.Run(strings.Fields(command + flag)...)
 			if sent := len(exported.Lines()) + len(named.Lines()); got.Code != 1 || sent > 0 {
 				t.Fatalf("%s%s: %+v, after %d requests", command, flag, got, sent)
 			}
 		}
 
-		if got := term.Run(strings.Fields(command + " -namespace team")...); got.Code != 0 {
+		if got := term.Run(strings.Fields(command + " -namespace team -address=" + exported.URL)...); got.Code != 0 {
 			t.Fatalf("%s: %+v", command, got)
 		}
 		if namespace := exported.Last().Header.Get("X-Vault-Namespace"); namespace != "team" {
@@ -95,7 +97,7 @@ func TestMistypedFlagSendsNothing(t *testing.T) {
 		"kv put secret/x a=1 -cas":              "needs an argument",
 		"kv mv -mount=secret x -dry-rum":        "Did you mean -dry-run?",
 		"kv mv -mount=secret x -dry":            "Did you mean -dry-run?",
-		"write old/x a=1 --namspce=long-secret": "Did you mean -namespace?",
+		"write old/x a=1 -namspace=long-secret": "Did you mean -namespace?",
 	} {
 		server := serveSecret(t)
 		got := clitest.NewTerminal(t, server).Run(strings.Fields(line)...)
@@ -119,6 +121,18 @@ func TestDataThatResemblesAFlagWarnsOnATerminal(t *testing.T) {
 func TestSSHKeepsItsArguments(t *testing.T) {
 	got := clitest.NewTerminal(t, nil).Run("ssh", "-mode=otp", "host", "-role=a")
 	if !strings.Contains(got.Stderr, "read as arguments: -role") || !strings.Contains(got.Stderr, "-role is missing") {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestAdviceKeepsTheNamespace(t *testing.T) {
+	server := clitest.Serve(t, map[string]clitest.Response{
+		"GET sys/internal/ui/mounts/old/x": clitest.OK(`{"data":{"path":"old/","type":"kv"}}`),
+		"GET old/x?limit=1&list=true":      clitest.OK(`{"data":{"keys":["a"]}}`),
+	})
+	term := clitest.NewTerminal(t, server)
+	term.Env["VAULT_NAMESPACE"] = "team"
+	if got := term.Run("kv", "delete", "old/x/"); !strings.Contains(got.Stderr, "vault kv delete -recursive -namespace=team old/x/") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -124,6 +124,22 @@ func (k *kvClient) getOnce(ctx context.Context, path string, query url.Values) (
 	return nil, errNotKVResponse
 }
 
+// mayUpdate asks the server whether the token may write to path. isKnown is false without the default policy.
+func (k *kvClient) mayUpdate(ctx context.Context, path string) (isAllowed, isKnown bool) {
+	data, _ := cli.DataOf(k.logical.WriteWithContext(ctx, "sys/capabilities-self", map[string]any{"path": path}))
+	capabilities := cli.Strings(data["capabilities"])
+	return slices.Contains(capabilities, "update") || slices.Contains(capabilities, "root"), len(capabilities) > 0
+}
+
+// undeleteWarning returns "" unless the token is known to lack the right to undelete a secret.
+func (k *kvClient) undeleteWarning(ctx context.Context, secret cli.KVPath) string {
+	path := secret.APIPath("undelete")
+	if isAllowed, isKnown := k.mayUpdate(ctx, path); isAllowed || !isKnown {
+		return ""
+	}
+	return "Restoring needs update on " + cli.VisibleName(path) + ", which your token lacks."
+}
+
 // serverTime returns the time of the last response by the server's clock, rounded up. The local clock may be wrong.
 func (k *kvClient) serverTime() time.Time {
 	if date := k.date.Load(); date != nil {

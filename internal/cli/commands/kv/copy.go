@@ -79,6 +79,9 @@ func (k *kvCopy) run(ctx context.Context, c *cli.Call, client *api.Client) error
 	if k.source.Equals(k.target) {
 		return cli.Usagef("The source and the target are both %s: choose another target", k.source)
 	}
+	if meant, ok := withoutSection(c, k.target); ok && c.ErrIsTerminal {
+		c.Warn(fmt.Sprintf("WARNING! The target is %s. %s", k.target, sectionAdvice(meant)))
+	}
 	if !k.recursive {
 		return k.transferAll(ctx, cli.KVTree{Names: []string{""}})
 	}
@@ -145,6 +148,8 @@ func (k *kvCopy) transferAll(ctx context.Context, tree cli.KVTree) error {
 	if err := k.call.Print(report.results, func() string { return k.call.Advice.Rewrite(report.summary()) }); err != nil {
 		return err
 	}
+	report.printCleanUp()
+
 	unlisted := reportPathErrors(k.call, tree.Unlisted)
 	switch {
 	case stopped != nil:

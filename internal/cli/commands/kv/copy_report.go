@@ -106,15 +106,42 @@ func (r *copyReport) summary() string {
 	case r.run.dryRun:
 		return "Dry run, nothing was changed: " + text
 	case r.run.source.V2 && r.counts[copyMoved] > 0:
-		command := r.run.call.Words[0] + " kv metadata delete"
-		if r.run.recursive {
-			command += " -recursive"
-		}
-		return text + "\nEach moved source is still listed, with its metadata and old versions. " + `To destroy it, run "` + command + `".`
+		return text + "\nEach moved source is still listed, with its metadata and old versions." + r.cleanUpAdvice()
 	case r.run.source.V2 && r.counts[copyCopied] > 0:
 		return text + "\nOld versions were not copied."
 	}
 	return text
+}
+
+// movedAll is false while a source may be the only copy of its data.
+func (r *copyReport) movedAll() bool {
+	return r.counts[copyMoved] > 0 && r.counts[copyMoved]+r.counts[copySkipped] == len(r.results)
+}
+
+// cleanUpAdvice is for a log. A terminal gets the whole command from printCleanUp.
+func (r *copyReport) cleanUpAdvice() string {
+	c := r.run.call
+	switch {
+	case !r.movedAll() || c.ErrIsTerminal:
+		return ""
+	case r.run.recursive:
+		return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete -recursive".`
+	}
+	return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete".`
+}
+
+func (r *copyReport) printCleanUp() {
+	c, source := r.run.call, r.run.source
+	leftSources := source.V2 && r.movedAll() && !r.run.dryRun
+	if !leftSources || !c.ErrIsTerminal || !c.IsTable() {
+		return
+	}
+
+	if r.run.recursive {
+		adviseErasing(c, source)
+	} else {
+		c.NoteNextCommand("To erase it permanently, run:", "kv metadata delete", source.Name())
+	}
 }
 
 func (r *copyReport) err() error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +30,8 @@ type folderDeletion struct {
 func (d *folderDeletion) action(f *flag.FlagSet, one kvRequest) cli.Action {
 	cli.MountFlag(f, &d.mount)
 	f.BoolVar(&d.recursive, "recursive", false, "Treat the argument as a folder, and delete all secrets below it, after a confirmation.")
-	f.BoolVar(&d.dryRun, "dry-run", false, "With -recursive, list the secrets and change nothing. This does not check the right to delete them.")
+	f.BoolVar(&d.dryRun, "dry-run", false,
+		"With -recursive, list the secrets and change nothing. This does not check the right to delete them.")
 	f.BoolVar(&d.force, "force", false, "With -recursive, do not ask for confirmation.")
 
 	return func(ctx context.Context, c *cli.Call) error {
@@ -42,6 +44,8 @@ func (d *folderDeletion) action(f *flag.FlagSet, one kvRequest) cli.Action {
 		return one.on(&d.mount)(ctx, c)
 	}
 }
+
+func (d *folderDeletion) asks() bool { return !d.dryRun && !d.force }
 
 func (d *folderDeletion) isPermanent() bool { return d.section == "metadata" || !d.folder.V2 }
 
@@ -62,7 +66,7 @@ func (d *folderDeletion) run(ctx context.Context, c *cli.Call, client *api.Clien
 	}
 	incomplete := reportPathErrors(c, tree.Unlisted)
 
-	if !d.dryRun && !d.force {
+	if d.asks() {
 		if err := d.confirm(ctx, plan); err != nil {
 			return err
 		}
@@ -106,6 +110,7 @@ type plannedDeletion struct {
 	path     cli.KVPath
 	versions *versionList // nil in KV version 1, or if the token may not read the metadata
 	state    versionState // of the current version; empty if versions is nil
+	keys     versionKeys  // stands in for versions while a question is open
 }
 
 func (d *folderDeletion) plan(ctx context.Context, names []string) (plan []plannedDeletion, err error) {
@@ -122,11 +127,14 @@ func (d *folderDeletion) plan(ctx context.Context, names []string) (plan []plann
 
 func (d *folderDeletion) inspect(ctx context.Context, path cli.KVPath) (secret plannedDeletion, err error) {
 	secret.path = path
-	if !path.V2 {
-		return secret, nil
+	if path.V2 {
+		secret.versions, err = d.kv.listVersions(ctx, path)
 	}
 
-	secret.versions, err = d.kv.listVersions(ctx, path)
+	lacksMetadata := !path.V2 || isPathDenied(err)
+	if lacksMetadata && d.asks() {
+		secret.keys, err = d.kv.readKeys(ctx, path, 0)
+	}
 	if secret.versions == nil {
 		return secret, err
 	}
@@ -154,10 +162,16 @@ func (d *folderDeletion) confirm(ctx context.Context, plan []plannedDeletion) er
 	c := d.call
 	what := fmt.Sprintf("%s below %s", cli.CountOf(len(affected), "secret"), cli.VisibleName(cli.MountPath(d.folder.Name())))
 	if !c.CanAsk() {
-		return cli.Usagef("This would delete %s. To list them, add -dry-run. To delete them without a question, add -force.", what)
+		return cli.Usagef("%s\nThis would delete %s. To delete them without a question, add -force.", d.preview(affected), what)
 	}
 
 	c.Note(d.preview(affected))
+	if !d.isPermanent() {
+		if warning := d.kv.undeleteWarning(ctx, affected[0].path); warning != "" {
+			c.Warn("WARNING! " + warning)
+		}
+	}
+
 	question := fmt.Sprintf("Delete the current version of %s on %s? [y/N]", what, d.server)
 	if d.isPermanent() {
 		question = fmt.Sprintf("Permanently delete %s on %s? This cannot be undone. [y/N]", what, d.server)
@@ -176,7 +190,7 @@ func (d *folderDeletion) preview(secrets []plannedDeletion) string {
 
 	var lines []string
 	for _, secret := range slices.Concat(readable, deleted)[:min(len(secrets), maxLines)] {
-		lines = append(lines, "  "+d.call.ErrName(secret.path.Name())+secret.remark())
+		lines = append(lines, "  "+cli.NameFormat(cli.VisibleName).On(d.call.ErrIsTerminal)(secret.path.Name())+secret.remark())
 	}
 	if len(secrets) > maxLines {
 		lines = append(lines, fmt.Sprintf("  and %d more, which -dry-run lists", len(secrets)-maxLines))
@@ -212,21 +226,24 @@ func (d *folderDeletion) deleteAll(ctx context.Context, plan []plannedDeletion) 
 		report.add(deletionResult{Path: name, Outcome: deletionPending})
 	}
 
-	if err := d.call.Print(report.results, func() string { return d.call.Advice.Rewrite(report.summary()) }); err != nil {
+	if err := d.call.Print(report.results, report.summary); err != nil {
 		return err
 	}
 	if stopped != nil {
 		d.call.Warn("To continue, run the same command again.")
 		return stopped
 	}
+
+	report.printNextSteps()
 	return report.err()
 }
 
 func (d *folderDeletion) deleteOne(ctx context.Context, secret plannedDeletion) (deletionResult, error) {
 	result := deletionResult{Path: secret.path.Name(), Outcome: deletionDone, DryRun: d.dryRun}
-	if d.isPermanent() {
+	if d.dryRun && d.isPermanent() {
 		result.remark = secret.remark()
-	} else if secret.versions != nil {
+	}
+	if !d.isPermanent() && secret.versions != nil {
 		result.Version = secret.versions.Current
 	}
 
@@ -250,6 +267,9 @@ func (d *folderDeletion) deleteOne(ctx context.Context, secret plannedDeletion) 
 	}
 
 	switch _, isUnknown := errors.AsType[unknownOutcomeError](err); {
+	case errors.Is(err, errChangedMeanwhile):
+		result.Outcome = deletionChanged
+		return result, nil
 	case isUnknown:
 		result.Outcome = deletionUnknown
 	case affectsAllPaths(err):
@@ -262,19 +282,28 @@ func (d *folderDeletion) deleteOne(ctx context.Context, secret plannedDeletion) 
 	return result, err
 }
 
+var errChangedMeanwhile = errors.New("the secret changed meanwhile")
+
 // deleteUnchanged keeps a secret that was written or restored since the plan, because the question may have been open for hours.
 func (d *folderDeletion) deleteUnchanged(ctx context.Context, planned plannedDeletion) error {
-	if planned.versions != nil {
+	if planned.versions != nil || planned.keys.found {
 		now, err := d.inspect(ctx, planned.path)
-		if err != nil || now.versions == nil {
+		if err != nil {
 			return err
 		}
-
-		wasWritten := now.versions.Current != planned.versions.Current || !now.versions.Created.Equal(planned.versions.Created)
-		wasRestored := planned.isDeleted() && !now.isDeleted()
-		if wasWritten || wasRestored {
-			return cli.Responsef("it changed meanwhile")
+		if now.isNewerThan(planned) {
+			return errChangedMeanwhile
 		}
 	}
 	return d.kv.delete(ctx, planned.path.APIPath(d.section))
+}
+
+func (p plannedDeletion) isNewerThan(earlier plannedDeletion) bool {
+	if p.versions == nil || earlier.versions == nil {
+		return p.keys.digests != nil && !maps.Equal(p.keys.digests, earlier.keys.digests)
+	}
+
+	wasWritten := p.versions.Current != earlier.versions.Current || !p.versions.Created.Equal(earlier.versions.Created)
+	wasRestored := earlier.isDeleted() && !p.isDeleted()
+	return wasWritten || wasRestored
 }

@@ -13,6 +13,7 @@ type deletionOutcome string
 const (
 	deletionDone    deletionOutcome = "deleted"
 	deletionSkipped deletionOutcome = "skipped" // the current version was already deleted
+	deletionChanged deletionOutcome = "kept"    // it was written or restored since the plan
 	deletionFailed  deletionOutcome = "failed"
 	deletionUnknown deletionOutcome = "unknown" // the request may have taken effect
 	deletionPending deletionOutcome = "pending" // the run stopped before this secret
@@ -84,24 +85,40 @@ func (r *deletionReport) summary() string {
 		}
 	}
 	add(deletionSkipped, "skipped (already deleted or moved)")
+	add(deletionChanged, "kept")
 	add(deletionFailed, "failed")
 	add(deletionUnknown, "with an unknown outcome")
 	add(deletionPending, "pending")
 	text := strings.Join(parts, ", ")
 
-	switch {
-	case r.run.dryRun:
+	if r.run.dryRun {
 		return "Dry run, nothing was changed: " + text
-	case r.run.isPermanent():
-		return text
 	}
-	return text + fmt.Sprintf(`
-To restore a secret, run "%[1]s kv undelete" with its version.
-The secrets are still listed, and their earlier versions are still readable. "%[1]s kv metadata delete -recursive" erases them.`,
-		r.run.call.Words[0])
+	return text
+}
+
+func (r *deletionReport) printNextSteps() {
+	c := r.run.call
+	leftVersions := !r.run.isPermanent() && !r.run.dryRun && r.count(deletionDone) > 0
+	if !leftVersions || !c.IsTable() {
+		return
+	}
+
+	c.Note(`The secrets are still listed, and their earlier versions are still readable. "` + c.Words[0] + ` kv undelete" restores one.`)
+	if r.count(deletionDone)+r.count(deletionSkipped) == len(r.results) {
+		adviseErasing(c, r.run.folder)
+	}
+}
+
+func adviseErasing(c *cli.Call, folder cli.KVPath) {
+	c.NoteNextCommand("To erase them, after a confirmation, run:", "kv metadata delete", cli.MountPath(folder.Name()), "-recursive")
 }
 
 func (r *deletionReport) err() error {
+	if n := r.count(deletionChanged); n > 0 {
+		return cli.Responsef("Kept %s that someone changed meanwhile. Check the new data before you repeat the command",
+			cli.CountOf(n, "secret"))
+	}
 	if n := r.count(deletionFailed); n > 0 {
 		return cli.Responsef("%d of %s failed. Fix the cause, and run the command again", n, cli.CountOf(len(r.results), "secret"))
 	}

@@ -76,7 +76,7 @@ func newEdit(ctx context.Context, c *cli.Call, client *api.Client, mount string)
 	if target.Key == "" || strings.HasSuffix(c.Args[0], "/") {
 		return nil, cli.Usagef("%s is a folder: name a secret in it.", target)
 	}
-	if target, err = confirmNewPath(ctx, c, client, target); err != nil {
+	if target, err = confirmNewPath(ctx, c, client, target, "data"); err != nil {
 		return nil, err
 	}
 

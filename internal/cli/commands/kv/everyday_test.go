@@ -21,6 +21,8 @@ func TestEveryday(t *testing.T) {
 		"a write says what changed":  testWriteSummary,
 		"a delete says what changed": testDeleteSummary,
 		"an API path is questioned":  testAPIPathIsQuestioned,
+		"an ordinary policy":         testOrdinaryPolicy,
+		"advice after a move":        testAdviceAfterMove,
 		"history":                    testHistory,
 		"search":                     testSearch,
 		"search within few rights":   testSearchWithFewRights,
@@ -49,6 +51,7 @@ func testFolderIsRefused(t *treeTest) {
 	t.kv("metadata delete v2/both/", 1, "is a folder")
 	t.vault("delete v1/old/", 1, "vault kv delete -recursive v1/old/")
 	t.vault("delete v2/metadata/old/", 1, "vault kv metadata delete -recursive v2/old/")
+	t.lacks(t.vault("delete v2/staging/old/", 2), "-recursive")
 	t.kv("delete -dry-run v2/both", 1, "add -recursive")
 	t.expect(someData, "v2/old/db", "v1/old/db", "v2/both", "v2/both/db")
 
@@ -91,6 +94,8 @@ func testDeleteFolder(t *treeTest) {
 	t.kv("undelete -versions=2 v2/old/a", 0)
 	t.expect(someData, "v2/old/a")
 
+	t.keyboard = lateKeyboard{strings.NewReader("y\n"), func() { t.put(`{"new":"1"}`, "v1/old/a") }}
+	t.kv("delete -recursive v1/old/", 2, "1 kept")
 	t.typing("y\n").kv("delete -recursive v1/old/", 0, "Permanently delete 1 secret", "1 secret permanently deleted")
 	t.expect("null", "v1/old/a")
 }
@@ -110,13 +115,14 @@ func testEraseFolder(t *treeTest) {
 	t.put(someData, "v2/from/a", "v2/from/b", "v2/from/c")
 	t.kv("mv -recursive v2/from/ v2/to/", 0, "vault kv metadata delete -recursive")
 	t.put(someData, "v2/from/new")
+	t.kv("metadata delete -recursive v2/from/", 1, "Not yet deleted or moved: 1 of 4")
 
 	t.keyboard = lateKeyboard{strings.NewReader("y\n"), func() {
 		t.put(someData, "v2/from/b")
 		t.write("v2/undelete/from/c", `{"versions":[1]}`)
 	}}
 	t.kv("metadata delete -recursive v2/from/", 2, "Permanently delete 4 secrets", "Not yet deleted or moved: 1 of 4",
-		"v2/from/b: it changed meanwhile", "2 secrets permanently deleted, 2 failed")
+		"kept     v2/from/b", "2 secrets permanently deleted, 2 kept", "Check the new data")
 	t.expectField("v2/metadata/from/a", "", "null")
 	t.expect(someData, "v2/from/b", "v2/from/c")
 
@@ -136,12 +142,16 @@ func testDeleteFolderWithFewRights(t *treeTest) {
 }
 
 func testWriteSummary(t *treeTest) {
-	t.typing("").kv("put v2/app A=s3cret-value B=2 C=3 D=4", 0, "version 1: added 4 keys (A, B, C, D).", "\n    vault kv delete v2/app\n")
+	t.typing("").kv("put v2/app A=s3cret-value B=2 C=3 D=4", 0, "version 1: added 4 keys (A, B, C, D).",
+		"\n    vault kv delete -versions=1 v2/app\n")
 	t.typing("").kv("patch v2/app A=other", 0, "version 2: changed A.", "vault kv rollback -version=1 v2/app\n")
 	t.typing("").kv("put v2/app A=other NEW=s3cret-value", 0, "version 3: added NEW, removed 3 keys (B, C, D).", "replaces all keys")
 	t.typing("").kv("rollback -version=2 v2/app", 0, "version 4: added 3 keys (B, C, D), removed NEW.", "-version=3")
-	t.typing("").kv("patch v2/app B=2", 0, "version 5: no changes.")
-	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete 'v2/a;b'")
+	t.lacks(t.typing("").kv("patch v2/app B=2", 0, "version 5: no changes."), "undo")
+	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete -versions=1 'v2/a;b'")
+	t.typing("").kv("put v2/url postgres://u:s3cret-value@db/x?sslmode=require", 0, "added postgres://***@db/x?sslmode")
+	t.typing("").kv("put v2/url A=1 -cas=0", 2, "v2/url is at version 1, and -cas is 0")
+	t.typing("").kv("put v2/url/ A=1", 0, "nothing below it")
 
 	t.lacks(t.kv("put v2/app A=1", 0), "version 6:")
 	if n := t.requests.Load(); n != 2 {
@@ -168,7 +178,7 @@ func testWriteSummary(t *treeTest) {
 func testDeleteSummary(t *treeTest) {
 	t.put(someData, "v2/app", "v2/app", "v1/app")
 	t.typing("").kv("delete v2/app", 0, "Version 2 of v2/app is deleted", "vault kv undelete -versions=2 v2/app")
-	t.typing("").kv("put v2/app A=1", 0, "version 3: added A.", "vault kv delete v2/app")
+	t.typing("").kv("put v2/app A=1", 0, "version 3: added A.", "vault kv delete -versions=3 v2/app")
 	t.typing("").kv("undelete -versions=2,7 v2/app", 0, "Version 2 of v2/app is readable", "has no version 7")
 	t.typing("").kv("destroy -versions=1 v2/app", 0, "Version 1 of v2/app is destroyed")
 	t.typing("").kv("delete v1/app", 0, "v1/app had password")
@@ -194,6 +204,34 @@ func testAPIPathIsQuestioned(t *treeTest) {
 		t.lacks(t.typing("").kv(line, 0), "Did you mean")
 	}
 	t.lacks(t.kv("put v2/data/z A=1", 0), "Did you mean")
+
+	t.lacks(t.typing("y\n").kv("put v2/metadata/x max_versions=3", 0, "WARNING!"), "[y/n]")
+	t.expect(`{"A":"1"}`, "v2/x")
+	t.typing("y\n").kv("metadata put -max-versions=3 v2/metadata/other", 0)
+	t.expectField("v2/metadata/other", "max_versions", "3")
+}
+
+// testOrdinaryPolicy has the two rules that people write by hand.
+func testOrdinaryPolicy(t *treeTest) {
+	t.login("v2/data/team/* create read update delete", "v2/metadata/team/* list read delete", "sys/capabilities-self update")
+	t.typing("").kv("put v2/team/app A=1", 0, "vault kv delete v2/team/app\n")
+	for _, line := range []string{"get v2/data", "history v2/data", "delete v2/data", "list v2/metadata"} {
+		t.lacks(t.typing("").kv(line+"/team/app", 2, "Did you mean v2/team/app?"), "policy explain")
+	}
+	t.typing("").kv("get v2/team/", 2, "vault kv list v2/team/")
+
+	t.typing("").kv("delete -recursive v2/team/", 1, "Restoring needs update on v2/undelete/team/app")
+	t.typing("").kv("delete v2/team/app", 0, "which your token lacks")
+	t.typing("").kv("get v2/team/app", 0, "This version is deleted")
+}
+
+func testAdviceAfterMove(t *treeTest) {
+	t.put(someData, "v2/from/a", "v2/from/b")
+	t.login("v2/* create read update delete list", "v2/data/to/b read")
+	t.lacks(t.kv("mv -recursive v2/from/ v2/to/", 2, "1 moved, 1 failed"), "metadata delete")
+
+	t.token = "root"
+	t.typing("").kv("mv -recursive v2/from/ v2/to/", 0, "\n    vault kv metadata delete -recursive v2/from/\n")
 }
 
 func testHistory(t *treeTest) {
@@ -236,6 +274,8 @@ func testSearch(t *treeTest) {
 	t.lacks(t.kv("search -read-data stripe v1/", 0, "v1/shop/api", "STRIPE_KEY"), "v2/", "not searched")
 	t.lacks(t.kv("search -mount=v2 -format=json stripe shop", 0, `"path": "v2/shop/api"`), "Stripe/test")
 	t.kv("search v2/shop", 0, "v2/shop/api")
+	t.kv("search stripe v2/shop/api", 0, "STRIPE_KEY")
+	t.kv("search stripe v2/nope/", 2, "no secrets below v2/nope")
 	t.kv("search v2 v2", 2, "No match in 4 secrets")
 	t.kv("search -read-data s3cret-value", 2, "Values are never searched")
 }
@@ -244,7 +284,7 @@ func testSearchWithFewRights(t *treeTest) {
 	t.put(someData, "v2/teams/a/db", "v2/teams/b/db", "v2/shared/db", "v2/names/db")
 	t.login("v2/data/teams/a/* read", "v2/metadata/teams/a/* list read", "v2/metadata/names/ list",
 		"v2/data/shared/db read", "v2/subkeys/shared/db read", "v2/data/missing/db read", "sys/internal/ui/resultant-acl read")
-	t.lacks(t.kv("search db", 0, "v2/teams/a/db", "v2/shared/db", "v2/names/db", "may not list"), "teams/b", "missing")
+	t.lacks(t.kv("search db", 0, "v2/teams/a/db", "v2/shared/db", "v2/names/db", "Listing was denied"), "teams/b", "missing")
 	t.lacks(t.kv("search db v2/teams/", 0, "v2/teams/a/db"), "shared")
 	t.lacks(t.kv("search password", 0, "v2/shared/db", "add -read-data"), "teams/a")
 	t.kv("search -read-data password", 0, "v2/teams/a/db", "key names of 1 secret were not searched")

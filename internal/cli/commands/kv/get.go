@@ -54,7 +54,7 @@ nothing to stdout. Check the exit code before you use the output:
 					return cli.APIError("Error reading "+c.ErrName(path), err)
 				}
 				if secret == nil {
-					return adviseOnFolder(ctx, c, client, target, cli.Responsef("No value found at %s", c.ErrName(path)))
+					return adviseOnPath(ctx, c, client, target, cli.Responsef("No value found at %s", c.ErrName(path)))
 				}
 				return printSecret(c, secret, target)
 			}).on(&mount)
@@ -80,6 +80,10 @@ func printSecret(c *cli.Call, secret *api.Secret, target cli.KVPath) error {
 			return cli.Responsef("No data found at %s", c.ErrName(path))
 		}
 		return c.PrintField(&api.Secret{Data: data}, c.Options.Field)
+	}
+
+	if target.V2 && data == nil && isForPerson(c) {
+		defer c.NoteNextCommand("\nThis version is deleted or destroyed. To list the versions, run:", "kv history", target.Name())
 	}
 	c.Warnings(secret.Warnings)
 	return c.Print(secret, func() string {

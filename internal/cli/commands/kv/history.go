@@ -74,11 +74,15 @@ func printHistory(ctx context.Context, c *cli.Call, client *api.Client, mount st
 
 	h := &kvHistory{kv: kv, target: target, keysAreKnown: true}
 	entries, err := h.read(ctx)
+	err = cli.APIError("Error reading the history of "+target.String(), err)
+	if isPathDenied(err) {
+		return adviseOnPath(ctx, c, client, target, err)
+	}
 	if err != nil {
-		return cli.APIError("Error reading the history of "+target.String(), err)
+		return err
 	}
 	if len(entries) == 0 {
-		return adviseOnFolder(ctx, c, client, target, cli.Responsef("No versions found at %s", target))
+		return adviseOnPath(ctx, c, client, target, cli.Responsef("No versions found at %s", target))
 	}
 	compareVersions(entries)
 

@@ -112,6 +112,8 @@ func changesBetween(before, after versionKeys) keyChanges {
 	return changes
 }
 
+func (k keyChanges) isEmpty() bool { return len(k.Added)+len(k.Changed)+len(k.Removed) == 0 }
+
 // String returns text such as "added NEW, removed 3 keys (A, B, C)".
 func (k keyChanges) String() string {
 	var parts []string
@@ -133,12 +135,22 @@ func (k keyChanges) String() string {
 	return strings.Join(parts, ", ")
 }
 
+// withoutPassword hides the credentials in a key that is really a URL, which "kv put PATH URL" split at its first "=".
+func withoutPassword(key string) string {
+	scheme, rest, isURL := strings.Cut(key, "://")
+	at := strings.LastIndex(rest, "@")
+	if !isURL || at < 0 {
+		return key
+	}
+	return scheme + "://***" + rest[at:]
+}
+
 // describeKeys names the first few keys, so that a summary fits on a line.
 func describeKeys(keys []string) string {
 	const maxNames = 5
 	var names []string
 	for _, key := range keys[:min(len(keys), maxNames)] {
-		names = append(names, cli.NameFormat(cli.VisibleName).On(true)(key))
+		names = append(names, cli.NameFormat(cli.VisibleName).On(true)(withoutPassword(key)))
 	}
 
 	switch {

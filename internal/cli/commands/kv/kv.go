@@ -86,9 +86,15 @@ func (r kvRequest) on(mount *string) cli.Action {
 			return err
 		}
 		if target.Key == "" {
-			return adviseOnFolder(ctx, c, client, target, cli.Usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.Mount))
+			err := cli.Usagef("%s is a secrets engine: name a secret in it, such as %[1]sapp", target.Mount)
+			return adviseOnPath(ctx, c, client, target, err)
 		}
-		return r(ctx, c, client, target)
+
+		err = r(ctx, c, client, target)
+		if isPathDenied(err) {
+			return adviseOnPath(ctx, c, client, target, err)
+		}
+		return err
 	}).Action()
 }
 
@@ -141,6 +147,9 @@ Lists the keys below a path. A key that ends in a slash is a folder. Values are 
 				}
 				path := target.APIPath("metadata")
 				secret, err := p.List(ctx, c, client, path)
+				if isPathDenied(err) {
+					return adviseOnSection(c, target, cli.APIError("Error listing "+c.ErrName(path), err))
+				}
 				if err != nil {
 					return cli.APIError("Error listing "+c.ErrName(path), err)
 				}

@@ -161,6 +161,10 @@ func metadataSetup(patch bool) func(*flag.FlagSet) cli.Action {
 			if err := target.RequireV2("Metadata"); err != nil {
 				return err
 			}
+			target, err := confirmNewPath(ctx, c, client, target, "metadata")
+			if err != nil {
+				return err
+			}
 			if cli.HasFinalSlash(c.Args[0]) { // the settings would go to a new secret, and not to those in the folder
 				if err := refuseFolder(ctx, c, client, target, ""); err != nil {
 					return err

@@ -18,9 +18,9 @@ func isForPerson(c *cli.Call) bool {
 	return c.ErrIsTerminal && !changesRequest && !isForScript
 }
 
-// adviseOnFolder adds the next step to the error of a command that found no secret at target.
+// adviseOnPath adds the next step to the error of a command that found no secret at target, or was denied it.
 // A script that captures the output of "kv get" sends no more requests.
-func adviseOnFolder(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath, err error) error {
+func adviseOnPath(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath, err error) error {
 	isRead := c.Words[2] == "get" || c.Words[2] == "history"
 	if !isRead || !c.ErrIsTerminal || !c.OutIsTerminal {
 		return adviseOnSection(c, target, err)
@@ -31,7 +31,10 @@ func adviseOnFolder(ctx context.Context, c *cli.Call, client *api.Client, target
 			return adviseOnSection(c, target, err)
 		}
 	}
-	return cli.WithNextCommand(c, err, "This path is a folder. To list its secrets, run:", "kv list", cli.MountPath(target.Name()))
+
+	e := cli.Explain(err)
+	e.ExplainsDenial = true
+	return cli.WithNextCommand(c, e, "This path is a folder. To list its secrets, run:", "kv list", cli.MountPath(target.Name()))
 }
 
 // refuseFolder stops a command for one secret, which would report success for a folder and leave its secrets unchanged.
@@ -61,6 +64,13 @@ func refuseFolder(ctx context.Context, c *cli.Call, client *api.Client, target c
 	return nil
 }
 
+// warnOfFolder tells a person that a final slash does not put a secret into the folder.
+func warnOfFolder(c *cli.Call, target cli.KVPath) {
+	if c.ErrIsTerminal && cli.HasFinalSlash(c.Args[0]) {
+		c.Warn(fmt.Sprintf("WARNING! The path ends in a slash, but this writes the secret %s, and nothing below it.", target))
+	}
+}
+
 // isMissing is true only if the server says that there is no such secret, not even a deleted one.
 func isMissing(ctx context.Context, client *api.Client, target cli.KVPath) bool {
 	kv := &kvClient{logical: client.Logical()}
@@ -87,7 +97,7 @@ func sectionAdvice(meant cli.KVPath) string {
 	return fmt.Sprintf(`Did you mean %s? The kv commands add "data/" or "metadata/" to a path themselves.`, meant)
 }
 
-// adviseOnSection adds a suggestion to the error for a missing secret, if its path looks like an API path.
+// adviseOnSection adds a suggestion to the error for a missing or denied secret, if its path looks like an API path.
 func adviseOnSection(c *cli.Call, target cli.KVPath, err error) error {
 	meant, ok := withoutSection(c, target)
 	if !ok || !c.ErrIsTerminal {
@@ -96,22 +106,27 @@ func adviseOnSection(c *cli.Call, target cli.KVPath, err error) error {
 
 	e := cli.Explain(err)
 	e.Advice = sectionAdvice(meant)
+	e.ExplainsDenial = true
 	return e
 }
 
-// confirmNewPath returns the secret to write. It asks before an API path creates a secret in a folder named "data".
-func confirmNewPath(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) (cli.KVPath, error) {
+// confirmNewPath returns the secret to write to section. It asks before an API path creates a secret in a folder named "data".
+func confirmNewPath(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath, section string) (cli.KVPath, error) {
 	meant, ok := withoutSection(c, target)
 	if !ok || !isForPerson(c) {
 		return target, nil
 	}
 
 	kv := &kvClient{logical: client.Logical()}
-	if existing, _ := kv.getOnce(ctx, target.APIPath("data"), nil); existing != nil {
+	if existing, _ := kv.getOnce(ctx, target.APIPath(section), nil); existing != nil {
 		return target, nil
 	}
-	if !c.CanAsk() {
-		c.Warn(fmt.Sprintf("WARNING! Writing to %s. %s", target, sectionAdvice(meant)))
+
+	// Someone who puts data at secret/metadata/app wants to change its settings, so "yes" must not replace its values.
+	isOtherSection := !strings.HasPrefix(target.Key, section+"/")
+	if isOtherSection || !c.CanAsk() {
+		c.Warn(fmt.Sprintf(`WARNING! Writing to %s, in a folder named like a part of the API. `+
+			`The kv commands add "data/" or "metadata/" to a path themselves.`, target))
 		return target, nil
 	}
 

@@ -40,8 +40,9 @@ type kvSearch struct {
 	mount     string
 	readsData bool
 
-	kv   *kvClient
-	text string // in lower case
+	kv     *kvClient
+	text   string      // in lower case
+	folder *cli.KVPath // nil for all engines
 }
 
 type searchMatch struct {
@@ -106,10 +107,16 @@ func (s *kvSearch) run(ctx context.Context, c *cli.Call, client *api.Client) (er
 	if err := reportPathErrors(c, failures); err != nil {
 		return err
 	}
-	if len(matches) == 0 { // the text is not repeated, because someone may have searched for a value
-		return cli.Responsef("No match in %s. Values are never searched.", cli.CountOf(searched, "secret"))
+
+	switch { // the text is not repeated, because someone may have searched for a value
+	case len(matches) > 0:
+		return nil
+	case searched == 0 && s.folder != nil:
+		return adviseOnSection(c, *s.folder, cli.Responsef("The token can list no secrets below %s.", s.folder))
+	case searched > 0 && withoutKeys == searched:
+		return cli.Responsef("No match in the paths of %s.", cli.CountOf(searched, "secret"))
 	}
-	return nil
+	return cli.Responsef("No match in %s. Values are never searched.", cli.CountOf(searched, "secret"))
 }
 
 func (s *kvSearch) findSecrets(ctx context.Context, c *cli.Call, client *api.Client) (*kvScope, error) {
@@ -122,6 +129,10 @@ func (s *kvSearch) findSecrets(ctx context.Context, c *cli.Call, client *api.Cli
 	folder, err := s.kv.locate(ctx, s.mount, strings.Join(c.Args[1:], ""))
 	if err != nil {
 		return nil, err
+	}
+	s.folder = &folder
+	if folder.Key != "" && !cli.HasFinalSlash(c.Args[len(c.Args)-1]) {
+		scope.secrets[folder] = false // the argument may name a secret
 	}
 	return scope, scope.addReadableBelow(ctx, []cli.KVPath{folder}, client.Namespace())
 }
@@ -192,7 +203,7 @@ func (s *kvSearch) noteLimits(c *cli.Call, withoutKeys, deniedFolders int) {
 		c.Warn(fmt.Sprintf("The key names of %s were not searched. %s", cli.CountOf(withoutKeys, "secret"), advice))
 	}
 	if deniedFolders > 0 {
-		c.Note(fmt.Sprintf("The token may not list %s, so there may be more matches.", cli.CountOf(deniedFolders, "folder")))
+		c.Note(fmt.Sprintf("Listing was denied for %s, which may have more matches.", cli.CountOf(deniedFolders, "folder")))
 	}
 }
 
@@ -205,7 +216,7 @@ func matchesTable(matches []searchMatch, format cli.NameFormat) string {
 	for _, match := range matches {
 		keys := slices.Clone(match.Keys)
 		for i := range keys {
-			keys[i] = format(keys[i])
+			keys[i] = format(withoutPassword(keys[i]))
 		}
 		if match.Deleted {
 			keys = []string{"(deleted)"}

@@ -3,6 +3,7 @@ package kv
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strconv"
 	"time"
 
@@ -101,12 +102,38 @@ func (s *writeSummary) printVersion(ctx context.Context, number int64) {
 
 	switch {
 	case before.digests == nil:
-		s.call.NoteNextCommand(text+"\nTo undo this, run:", "kv delete", s.target.Name())
-	case before.hasValues:
+		s.call.NoteNextCommand(text+"\nTo undo this, run:", "kv delete", s.target.Name(), s.versionsFlag(ctx, number)...)
+	case before.hasValues && !changes.isEmpty(): // a rollback must read the values
 		s.call.NoteNextCommand(text+"\nTo undo this, run:", "kv rollback", s.target.Name(), "-version="+strconv.FormatInt(number-1, 10))
-	default: // a rollback must read the values
+	default:
 		s.call.Note(text)
 	}
+}
+
+// versionsFlag keeps kv delete from hitting a later version. That needs another capability, so it may be left out.
+func (s *writeSummary) versionsFlag(ctx context.Context, number int64) []string {
+	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
+	defer cancel()
+
+	if isAllowed, _ := s.kv.mayUpdate(ctx, s.target.APIPath("delete")); !isAllowed {
+		return nil
+	}
+	return []string{"-versions=" + strconv.FormatInt(number, 10)}
+}
+
+// explainCAS adds the current version to the error of a write, if that is not the version in -cas.
+func (s *writeSummary) explainCAS(ctx context.Context, cas int, err error) error {
+	if s == nil || cas < 0 || !cli.IsStatus(err, http.StatusBadRequest) {
+		return err
+	}
+
+	current, _ := s.read(ctx, 0)
+	if !current.found || current.number == int64(cas) {
+		return err
+	}
+	advice := fmt.Sprintf("Nothing was written, because %s is at version %d, and -cas is %d. To see its changes, run:",
+		s.target, current.number, cas)
+	return cli.WithNextCommand(s.call, err, advice, "kv history", s.target.Name())
 }
 
 // printDeleted describes the deletion of the current version.
@@ -130,12 +157,24 @@ func (s *writeSummary) printDeleted(ctx context.Context) {
 	case !s.target.V2:
 		s.call.Note(fmt.Sprintf("%s had %s. KV version 1 keeps no old values.", s.target, describeKeys(cli.SortedKeys(deleted.digests))))
 	case !deleted.destroyed:
-		text := fmt.Sprintf("Version %d of %s is deleted.", deleted.number, s.target)
-		if deleted.number > 1 {
-			text += " Earlier versions are unchanged."
-		}
-		s.call.NoteNextCommand(text+" To restore it, run:", "kv undelete", s.target.Name(), "-versions="+strconv.FormatInt(deleted.number, 10))
+		s.printUndelete(ctx, deleted.number)
 	}
+}
+
+func (s *writeSummary) printUndelete(ctx context.Context, number int64) {
+	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
+	defer cancel()
+
+	text := fmt.Sprintf("Version %d of %s is deleted.", number, s.target)
+	if number > 1 {
+		text += " Earlier versions are unchanged."
+	}
+
+	advice := "To restore it, run:"
+	if warning := s.kv.undeleteWarning(ctx, s.target); warning != "" {
+		advice = warning + " An administrator can run:"
+	}
+	s.call.NoteNextCommand(text+"\n"+advice, "kv undelete", s.target.Name(), "-versions="+strconv.FormatInt(number, 10))
 }
 
 // printStates describes the versions that a command named. The server also reports success for those that do not exist.

@@ -288,8 +288,8 @@ func (t *kvTransfer) deleteUnchangedSource(ctx context.Context) error {
 
 	switch {
 	case t.source.V2 && isPathDenied(err):
-		return cli.Responsef(`cannot delete %s: the token needs the update capability on %s. Add that, or use "vault kv delete"`,
-			t.source, cli.VisibleName(path))
+		return cli.Responsef(`cannot delete %s: the token needs the update capability on %s. Add that, or use "vault kv delete". `+
+			"The copy is at %s", t.source, cli.VisibleName(path), t.target)
 	case err != nil:
 		return fmt.Errorf("cannot delete %s: %w", t.source, err)
 	}

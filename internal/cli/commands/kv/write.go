@@ -27,7 +27,7 @@ func putCommand() *cli.Command {
 			casFlag(f, &cas)
 			declareDataFlags(f)
 			return kvRequest(func(ctx context.Context, c *cli.Call, client *api.Client, target cli.KVPath) error {
-				target, err := confirmNewPath(ctx, c, client, target)
+				target, err := confirmNewPath(ctx, c, client, target, "data")
 				if err != nil {
 					return err
 				}
@@ -45,10 +45,11 @@ func putCommand() *cli.Command {
 				if target.V2 {
 					data = versioned(data, cas)
 				}
+				warnOfFolder(c, target)
 				summary := newWriteSummary(ctx, c, client, target)
 				secret, err := client.Logical().WriteWithContext(ctx, path, data)
 				if err != nil {
-					return cli.APIError("Error writing data to "+c.ErrName(path), err)
+					return summary.explainCAS(ctx, cas, cli.APIError("Error writing data to "+c.ErrName(path), err))
 				}
 
 				defer summary.printWritten(ctx, secret)
@@ -129,15 +130,16 @@ func (p *kvPatch) run(ctx context.Context, c *cli.Call, client *api.Client, targ
 		return cli.Usagef("No data to store: add key=value, key=@file or @file.json after the path")
 	}
 	path := target.APIPath("data")
+	summary := newWriteSummary(ctx, c, client, target)
 	secret, err := p.send(ctx, c, client, path, data)
 	if err != nil {
-		return cli.APIError("Error writing data to "+c.ErrName(path), err)
+		return summary.explainCAS(ctx, p.cas, cli.APIError("Error writing data to "+c.ErrName(path), err))
 	}
 	if secret == nil {
 		return adviseOnSection(c, target, cli.Responsef("No value found at %s", c.ErrName(path)))
 	}
 
-	defer newWriteSummary(ctx, c, client, target).printWritten(ctx, secret)
+	defer summary.printWritten(ctx, secret)
 	return printWritten(c, secret, path)
 }
 

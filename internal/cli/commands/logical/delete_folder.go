@@ -29,6 +29,8 @@ func refuseKVFolder(ctx context.Context, c *cli.Call, client *api.Client) error 
 		folder.Key = key
 		if section == "metadata" {
 			command = "kv metadata delete"
+		} else if section != "data" {
+			return nil // the server refuses the path
 		}
 	}
 

@@ -118,7 +118,9 @@ type writeMethod func(l *api.Logical, ctx context.Context, path string, data map
 // runWrite does not print the data of a failed response, so finding the failed item of a transit batch needs an HTTP client.
 func runWrite(ctx context.Context, c *cli.Call, force bool, send writeMethod) error {
 	path := cli.CleanPath(c.Args[0])
-	if len(c.Args) == 1 && !force {
+
+	// Vault takes a late flag for data, so scripts send an empty request with "write PATH -format=json".
+	if len(c.Args) == 1 && !force && !c.HasLateFlags {
 		return cli.Usagef("No data to send: add key=value arguments, or pass -force to send an empty request")
 	}
 	client, err := c.Client()

@@ -111,7 +111,9 @@ func TestContextTokensReachOnlyTheirIssuer(t *testing.T) {
 		t.Errorf("completion did not ask prod, whose last request is %s", got)
 	}
 
-	l.Expect(0, "write a b=c -output-curl-string --context prod", "print token -context=prod)")
+	for _, late := range []string{"-context=prod", "-context=typo", "-context=none", "--context prod"} {
+		l.Expect(1, "write a b=c "+late, "-context before the first argument")
+	}
 	l.Expect(0, "read -output-curl-string a", "print token -context=dev)")
 	l.Expect(0, "read -output-curl-string -address="+other.URL+" a", "print token -context=none)")
 	l.Expect(1, "agent generate-config -type=env-template -path=a", ".vault-token")
