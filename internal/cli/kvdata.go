@@ -38,6 +38,8 @@ type KVParser struct {
 	data     map[string]any
 	warnings []string
 
+	onTerminal bool // a person reads the warnings
+
 	acceptsEnv bool // "@file" and "-" may also be a .env file
 	dialect    dotenv.Dialect
 	fromEnv    map[string]bool // keys that a later key=value replaces, because a variable cannot be a list
@@ -77,8 +79,12 @@ func (p *KVParser) add(position int, arg string) error {
 	}
 	key, value, ok := strings.Cut(arg, "=")
 	if !ok || key == "" {
-		return fmt.Errorf("data argument %d is not key=value: if a value contains spaces, put it in quotes", position) // the argument may be a secret
+		return p.notKeyValue(position, arg)
 	}
+	if p.acceptsEnv && p.onTerminal {
+		p.warnOfMissingKey(position, key, value)
+	}
+
 	value, err := p.Value(key, value)
 	if err != nil {
 		return err
@@ -228,6 +234,7 @@ func MountType(ctx context.Context, client *api.Client, path string) string {
 
 func parseData(c *Call, n int, parser KVParser) (map[string]any, error) {
 	parser.Stdin = c.Stdin
+	parser.onTerminal = c.ErrIsTerminal
 	parser.Prompt = ValuePrompt(c)
 	data, err := parser.parse(c.Args[n:])
 	if err != nil {

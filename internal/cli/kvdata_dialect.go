@@ -2,6 +2,8 @@ package cli
 
 import (
 	"flag"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
@@ -19,15 +21,28 @@ func (c *Call) Dialect() dotenv.Dialect {
 	return *declaredValue(c.Flags.Lookup("dialect")).(*dotenv.Dialect)
 }
 
-// EnvWarning returns a warning about a line of a .env file, with the flags that cure it.
-func EnvWarning(warning dotenv.Warning) string {
-	if len(warning.Cures) == 0 {
-		return warning.String()
+// EnvWarnings returns the lines to print for a .env file's warnings. Those below the given risk are left out.
+func EnvWarnings(content []byte, warnings []dotenv.Warning, least dotenv.Risk) []string {
+	warnings = slices.DeleteFunc(warnings, func(warning dotenv.Warning) bool { return warning.Risk < least })
+
+	lines := dotenv.Summarize(warnings)
+	if slices.ContainsFunc(warnings, func(warning dotenv.Warning) bool { return len(warning.Differing) > 0 }) {
+		lines = append(lines, dialectAdvice(content))
+	}
+	return lines
+}
+
+// dialectAdvice offers every dialect, because one that merely accepts the file would hide a wrong value.
+func dialectAdvice(content []byte) string {
+	var choices []string
+	for _, name := range dotenv.DialectNames() {
+		choice := "-dialect=" + name
+		if line := dotenv.FirstRefusedLine(content, dotenv.Dialect(name)); line > 0 {
+			choice += fmt.Sprintf(" (edit line %d first)", line)
+		}
+		choices = append(choices, choice)
 	}
 
-	var flags []string
-	for _, dialect := range warning.Cures {
-		flags = append(flags, "-dialect="+string(dialect))
-	}
-	return warning.String() + " To name the file's syntax, pass " + strings.Join(flags, " or ") + "."
+	return "The values were taken as written, and this command uses them. " +
+		"If one is wrong, repeat the command with the dialect that the file is written for: " + strings.Join(choices, ", ") + "."
 }

@@ -20,27 +20,38 @@ func (p *KVParser) addFile(source string, content []byte) error {
 	}
 
 	entries, warnings, err := dotenv.Parse(content, p.dialect)
+	evidence := dotenv.ConnectionEvidence(entries)
 	switch {
 	case len(entries) == 0 && keepsJSONError(content):
 		return jsonErr
+	case err != nil && p.dialect != "":
+		return fmt.Errorf("%s: %w", source, err)
 	case err != nil:
 		return fmt.Errorf("%s cannot be used as JSON or as a .env file: %w. "+
 			"To store a whole file as one value, pass key=@file", source, err)
 	case len(entries) == 0:
 		return fmt.Errorf("%s cannot be used: it contains only comments, and no line in the form NAME=value", source)
 	case p.dialect != "": // the user said that it is a .env file
-	case dotenv.IsConnectionString(entries):
-		return fmt.Errorf("%s cannot be used: it looks like a connection string, or has several NAME=value pairs on one line. "+
+	case evidence == dotenv.StrongEvidence:
+		return fmt.Errorf("%s cannot be used: it looks like a connection string. "+
 			"To store a whole file as one value, pass key=@file. "+
 			"If it is a .env file, quote the value, or name its syntax with -dialect", source)
 	case !slices.ContainsFunc(entries, hasEnvValue):
 		return fmt.Errorf("%s cannot be used: no line has a value, so it may be base64 or a template. "+
 			"To store a whole file as one value, pass key=@file. To store an empty value, write NAME=''", source)
+	case evidence == dotenv.WeakEvidence:
+		p.warn(source, "it may be a connection string, but each line was read as one key. "+
+			"To store a whole file as one value, pass key=@file. If it is a .env file, quote the value.")
 	}
 
-	for _, warning := range warnings {
-		p.warn(source, EnvWarning(warning))
+	least := dotenv.Possible
+	if p.onTerminal {
+		least = dotenv.Unlikely
 	}
+	for _, line := range EnvWarnings(content, warnings, least) {
+		p.warn(source, line)
+	}
+
 	for _, entry := range entries {
 		p.data[entry.Name] = entry.Value
 		p.fromEnv[entry.Name] = true

@@ -7,59 +7,116 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
-const maxConnectionString = 16 << 10 // limits the time that the patterns take
+// Evidence says how sure it is that text is a connection string, such as Server=db;Password=x, and not variables.
+type Evidence int
 
-var (
-	// secondPair finds the next key. ADO.NET allows spaces in one, as in ";User Id=".
-	secondPair = lazyregexp.New(`(?:;\s*[A-Za-z][\w .-]*|[&,\s][A-Za-z][\w.-]*\s*)=`)
-
-	// These start a value that is a whole connection string or list of options, so the name before it is a variable.
-	nestedPair = lazyregexp.New(`^-|=[^=]`)
-
-	passwordKey = lazyregexp.New(`(?i)^(?:password|pwd)$`)
-	odbcKey     = lazyregexp.New(`^(?:DATABASE|DRIVER|DSN|HOST|HOSTNAME|PROVIDER|PWD|SERVER|UID)$`)
-
-	// Azure's connection strings start with a URL, as in Endpoint=sb://host/;SharedAccessKey=x.
-	urlKey = lazyregexp.New(`^(?:[A-Za-z]*Endpoint|endpoint|Server|Url)$`)
+const (
+	NoEvidence Evidence = iota
+	WeakEvidence
+	StrongEvidence // well-known keys, which a generated password does not contain by chance
 )
 
-// IsConnectionString reports whether the entries are probably not variables, but pairs of one value, as in Server=db;Password=x.
-// One ordinary assignment is enough to make it a .env file.
-func IsConnectionString(entries []Entry) bool {
-	return len(entries) > 0 && !slices.ContainsFunc(entries, isVariable)
-}
+// These limit the time that the patterns take.
+const (
+	maxConnectionLines  = 50
+	maxConnectionString = 16 << 10
+)
 
-func isVariable(entry Entry) bool {
-	isURL := strings.Contains(entry.Name, "://") || strings.HasPrefix(entry.Name, "jdbc:")
-	if isURL {
-		return false
-	}
-	isSettingPath := strings.Contains(entry.Name, ".") || strings.Contains(entry.Name, "__")
-	if entry.Quoted || entry.Exported || isSettingPath {
-		return true
+var (
+	// laterPair finds a separator and the next key. ADO.NET allows spaces in one, as in ";User Id=".
+	laterPair = lazyregexp.New(`(?:;\s*([A-Za-z][\w .-]*)|[&,\s]([A-Za-z][\w.-]*)\s*)=`)
+
+	// These start a value that is a whole connection string or list of options, so the name before it is a variable.
+	nestedPair = lazyregexp.New(`^-|^jdbc:|=[^=]`)
+
+	connectionKey = lazyregexp.New(`(?i)^(?:\w+:)?(?:server|host(?:name|addr)?|port|data ?source|database|dbname|initial catalog|` +
+		`driver|dsn|provider|uid|user(?:[ _]?(?:id|name))?|password|pwd|sslmode|encrypt|trusted_connection|integrated security|` +
+		`account(?:name|key)|sharedaccess\w+|accesskey|instrumentationkey|defaultendpointsprotocol|[a-z]*endpoint|serviceuri|url|` +
+		`authtype|(?:client|tenant)_?(?:id|secret)|bootstrap\.servers|(?:sasl|security)\.[a-z.]+)$`)
+
+	// Azure's connection strings start with a URL, as in Endpoint=sb://host/;SharedAccessKey=x.
+	urlKey = lazyregexp.New(`^(?:[A-Za-z]*Endpoint|endpoint|Server|ServiceUri|Url)$`)
+
+	secretKey = lazyregexp.New(`(?i)(?:pass|password|pwd?|secret|token|key)$`)
+)
+
+// ConnectionEvidence reports whether the entries are really the pairs of one value. It is strong only if that is so for every line.
+func ConnectionEvidence(entries []Entry) Evidence {
+	if len(entries) == 0 || len(entries) > maxConnectionLines {
+		return NoEvidence
 	}
 
-	value := entry.Value[:min(len(entry.Value), maxConnectionString)]
-	match := secondPair().FindStringIndex(value)
-	if match == nil {
-		continuesOnNextLine := strings.HasSuffix(value, ";") && !isUpperCase(entry.Name)
-		return !continuesOnNextLine
+	var lines []Evidence
+	for _, entry := range joinContinuedLines(entries) {
+		lines = append(lines, lineEvidence(entry))
 	}
-	firstValue, secondKey := value[:match[0]], value[match[0]:match[1]]
-	isPassword := passwordKey().MatchString(entry.Name) && !isUpperCase(entry.Name)
 
 	switch {
-	case isPassword && !strings.HasPrefix(secondKey, ","): // a password can contain anything
-		return false
-	case nestedPair().MatchString(firstValue):
-		return true
-	case strings.Contains(firstValue, "://"):
-		return !urlKey().MatchString(entry.Name)
-	case isUpperCase(entry.Name):
-		isODBC := odbcKey().MatchString(entry.Name) && strings.HasPrefix(secondKey, ";")
-		return !isODBC && !isUpperCase(secondKey)
+	case len(lines) == 1, slices.Min(lines) == StrongEvidence:
+		return lines[0]
+	case slices.Contains(lines, StrongEvidence):
+		return WeakEvidence
 	}
-	return false
+	return NoEvidence
 }
 
-func isUpperCase(text string) bool { return text == strings.ToUpper(text) }
+// joinContinuedLines appends a line to the one before it, if that ends with ";". A password may end with one by chance.
+func joinContinuedLines(entries []Entry) (joined []Entry) {
+	continues := false
+	for _, entry := range entries {
+		if continues {
+			joined[len(joined)-1].Value += entry.Name + "=" + entry.Value
+		} else {
+			joined = append(joined, entry)
+		}
+
+		first := joined[len(joined)-1]
+		continues = strings.HasSuffix(entry.Value, ";") && !first.Quoted && !secretKey().MatchString(limited(first.Name))
+	}
+	return joined
+}
+
+func limited(text string) string { return text[:min(len(text), maxConnectionString)] }
+
+func lineEvidence(entry Entry) Evidence {
+	name, value := limited(entry.Name), limited(entry.Value)
+	if strings.Contains(name, "://") || strings.HasPrefix(name, "jdbc:") {
+		return StrongEvidence
+	}
+
+	pairs := laterPair().FindAllStringSubmatch(value, -1)
+	if entry.Quoted || entry.Exported || pairs == nil {
+		return NoEvidence
+	}
+
+	firstValue, afterKey, _ := strings.Cut(value, pairs[0][0])
+	hasSemicolon := strings.HasPrefix(pairs[0][0], ";")
+	isSecret := secretKey().MatchString(name)
+
+	mayContainAnything := isSecret && hasSemicolon
+	isNested := nestedPair().MatchString(firstValue) && !mayContainAnything
+	isURL := strings.Contains(firstValue, "://")
+	isQuery := isURL && !hasSemicolon
+	if isNested || isQuery {
+		return NoEvidence
+	}
+
+	startsWithKnownKey := connectionKey().MatchString(name)
+	if isURL {
+		startsWithKnownKey = urlKey().MatchString(name)
+	}
+	hasKnownKey := slices.ContainsFunc(pairs, func(pair []string) bool {
+		return connectionKey().MatchString(strings.TrimSpace(pair[1] + pair[2]))
+	})
+	isPadding := afterKey == "" || startsWithAny(afterKey, "=,; ")
+
+	switch {
+	case hasKnownKey && startsWithKnownKey:
+		return StrongEvidence
+	case hasKnownKey:
+		return WeakEvidence
+	case isSecret, isPadding:
+		return NoEvidence
+	}
+	return WeakEvidence
+}

@@ -25,9 +25,6 @@ func readDefault(a assignment) (value, rest, problem string, ok bool) {
 
 	line, lineEnd := cutLine(a.text)
 	value, problem = readBare(line)
-	if isWrappedBase64(value, strings.TrimPrefix(lineEnd, "\n")) {
-		problem = wrappedBase64
-	}
 	return value, lineEnd[min(1, len(lineEnd)):], problem, true
 }
 
@@ -70,10 +67,10 @@ func readBare(line string) (value, problem string) {
 	value = strings.Trim(value, " \t")
 
 	switch {
-	case strings.Contains(value, "#"):
-		problem = HashKept
 	case hasOtherQuotes(value):
 		problem = quotesKept
+	case strings.Contains(value, "#"):
+		problem = HashKept
 	case hasInvisibleEdge(value):
 		problem = invisibleKept
 	case resemblesExpansion(value):
@@ -94,13 +91,19 @@ func hasOtherQuotes(value string) bool {
 	return strings.ContainsRune("“”„‘’", first) && strings.ContainsRune("“”‘’", last)
 }
 
-// isWrappedBase64 detects the output of openssl and base64, which wrap at 64 and 76 columns. Its padded last line looks like an assignment.
+// isWrappedBase64 detects base64 whose padded last line looks like an assignment. openssl and base64 wrap at 64 and 76 columns.
+// At another width, it takes a "/" to tell that line from a name.
 func isWrappedBase64(value, nextLines string) bool {
-	isFullLine := len(value) == 64 || len(value) == 76
-	if !isFullLine || !containsOnly(value, letters+digits+"+/") {
+	if len(value) < 32 {
 		return false
 	}
 
-	nextLine, _, _ := strings.Cut(nextLines, "\n")
-	return strings.HasSuffix(nextLine, "=") && lastBase64Line().MatchString(nextLine)
+	nextLine, _ := cutLine(nextLines)
+	if !strings.HasSuffix(nextLine, "=") {
+		return false
+	}
+
+	isFullLine := len(value) == 64 || len(value) == 76
+	mayBeTail := isFullLine || strings.Contains(nextLine, "/")
+	return mayBeTail && containsOnly(value, letters+digits+"+/") && lastBase64Line().MatchString(nextLine)
 }

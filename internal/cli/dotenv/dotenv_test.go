@@ -61,7 +61,7 @@ func TestReadVectors(t *testing.T) {
 			if want := strings.Replace(v.Error, "Line", "line", 1); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%s: error %v, want %s", v.Name, err, want)
 			}
-		} else if err != nil || !maps.Equal(dataOf(entries), v.Data) || fmt.Sprint(warnings) != fmt.Sprint(v.Warnings) {
+		} else if err != nil || !maps.Equal(dataOf(entries), v.Data) || !slices.Equal(Summarize(warnings), v.Warnings) {
 			t.Errorf("%s: got %q, %q, %v", v.Name, dataOf(entries), warnings, err)
 		}
 	}
@@ -81,6 +81,35 @@ func TestLineVectors(t *testing.T) {
 		if warns != v.Warns || !maps.Equal(values, v.Values) {
 			t.Errorf("%q: got %q, and warns is %v", v.Text, values, warns)
 		}
+	}
+}
+
+func TestRisks(t *testing.T) {
+	for want, lines := range map[Risk][]string{
+		Unlikely: {"A=a&b", "A=postgres://db/a?sslmode=require&x=1", "export A=a|b", "A=Ada <ada@example.com>"},
+		Possible: {`A={"a":1}`, "A=1; export A", `A=a\&b`, `A="CORP\tom"`, "A= # note", `A='it'\''s'`},
+		Likely:   {"A=$$2b", "A=a&b$$", "A=$home", "A=a#b", `A="a\nb"`, "A=1\nA=2", "export A=1;", "export A=~/bin"},
+	} {
+		for _, line := range lines {
+			if _, warnings, err := Parse([]byte(line), ""); len(warnings) != 1 || warnings[0].Risk != want {
+				t.Errorf("%q: got %#v, %v; want risk %d", line, warnings, err, want)
+			}
+		}
+	}
+}
+
+func TestTooManyAssignmentsAreRefused(t *testing.T) {
+	var text []byte
+	for i := range maxEntries {
+		text = fmt.Appendf(text, "KEY_%d=value\n", i)
+	}
+	if entries, _, err := Parse(text, ""); len(entries) != maxEntries {
+		t.Errorf("got %d entries, %v", len(entries), err)
+	}
+
+	_, _, err := Parse(append(text, "A=1\nnever read\n"...), "")
+	if err == nil || !strings.Contains(err.Error(), "500000 assignments") {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -183,12 +212,12 @@ func checkRoundTrip(t *testing.T, text string, data map[string]any, dialect Dial
 	if err != nil || !maps.Equal(dataOf(entries), data) {
 		t.Fatalf("dialect %q: %q was read as %q, %v", dialect, text, dataOf(entries), err)
 	}
-	if dialect == "" && IsConnectionString(entries) {
+	if dialect == "" && ConnectionEvidence(entries) == StrongEvidence {
 		t.Fatalf("%q would be refused as a connection string", text)
 	}
 
 	for _, warning := range warnings {
-		if !slices.Contains(warning.Cures, Shell) {
+		if slices.Contains(warning.Differing, Shell) {
 			t.Fatalf("%v: a shell must read what Format writes", warning)
 		}
 	}

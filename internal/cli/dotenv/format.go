@@ -141,7 +141,7 @@ func isPlain(value string) bool {
 	mayExpand := startsWithAny(value, "~=") || strings.Contains(value, ":~") || strings.Contains(value, ":=") ||
 		strings.Contains(value, "=~")
 
-	// Unquoted, a=1,b=2 would be refused as a connection string.
+	// Unquoted, a=1,b=2 would look like a connection string.
 	first, others, _ := strings.Cut(value, ",")
 	resemblesPairs := strings.Contains(others, "=") && !strings.Contains(strings.TrimRight(first, "="), "=")
 

@@ -3,6 +3,7 @@
 package dotenv
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -17,26 +18,50 @@ type Entry struct {
 	Exported    bool // the line starts with "export"
 }
 
+// maxEntries is the most values that a server accepts by default. Reading and encoding millions would take many seconds.
+const maxEntries = 500_000
+
+// lineError is a line that cannot be read.
+type lineError struct {
+	line int
+	error
+}
+
 // Parse returns a file's assignments in order. A repeated name is returned each time, and the caller must use its last value.
-// With a dialect, there are no warnings. Errors contain no values.
+// With a dialect, the only warning is about wrapped base64, which every dialect truncates. Errors contain no values.
 func Parse(content []byte, dialect Dialect) (entries []Entry, warnings []Warning, err error) {
 	text, err := usertext.Decode(content)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	p := parser{dialect: dialect, rest: text, line: 1, seen: map[string]bool{}}
+	p := parser{dialect: dialect, rest: text, line: 1}
+	expectedEntries := min(strings.Count(text, "="), strings.Count(text, "\n")+1, maxEntries+1)
+	p.entries = make([]Entry, 0, expectedEntries)
 	if dialect == "" {
 		p.rest = normalizeLineEnds(text)
 		p.hadCRLF = strings.Contains(text, "\r\n")
+		p.seen = make(map[string]struct{}, expectedEntries)
 	}
 
 	for p.rest != "" {
 		if err := p.readLine(); err != nil {
-			return nil, nil, err
+			return nil, nil, lineError{p.line, err}
+		}
+		if len(p.entries) > maxEntries {
+			return nil, nil, fmt.Errorf("it has more than %d assignments. Split it, or check that it is the right file", maxEntries)
 		}
 	}
 	return p.entries, p.warnings, nil
+}
+
+// FirstRefusedLine returns the number of the line at which Parse fails, or 0.
+func FirstRefusedLine(content []byte, dialect Dialect) int {
+	var refused lineError
+	if _, _, err := Parse(content, dialect); errors.As(err, &refused) {
+		return refused.line
+	}
+	return 0
 }
 
 // normalizeLineEnds converts line ends to LF. In a file with LF, a lone CR stays, because between quotes it is part of the value.
@@ -52,10 +77,11 @@ type parser struct {
 	hadCRLF bool
 	rest    string
 	line    int
+	inTail  bool // the line may be the rest of a base64 value
 
 	entries  []Entry
 	warnings []Warning
-	seen     map[string]bool
+	seen     map[string]struct{}
 }
 
 func (p *parser) advanceTo(rest string) {
@@ -64,6 +90,11 @@ func (p *parser) advanceTo(rest string) {
 }
 
 func (p *parser) readLine() error {
+	if name, value, rest, found := cutUniversalLine(p.rest); found {
+		p.add(assignment{name: name, text: value}, value, rest, Warning{})
+		return nil
+	}
+
 	if lineEnd, isBlank := skipComment(p.rest); isBlank {
 		rest, err := p.dialect.skipLineEnd(lineEnd)
 		if err != nil {
@@ -74,45 +105,64 @@ func (p *parser) readLine() error {
 	}
 
 	a, found := cutAssignment(p.rest)
-	if !found {
+	switch {
+	case !found && p.dialect == "":
 		return fmt.Errorf("line %d is not in the form NAME=value", p.line)
-	}
-	if p.dialect == "" {
+	case !found:
+		return fmt.Errorf("line %d is not in the form NAME=value. Correct it, or remove it", p.line)
+	case p.dialect == "":
 		return p.readWithWarnings(a)
 	}
 
 	value, rest, err := p.dialect.read(a)
-	if err != nil {
-		return fmt.Errorf("line %d, %s: for %s, %w", p.line, a.name, p.dialect.Reader(), err)
+	if err != nil && p.inTail {
+		return fmt.Errorf("line %d may be the rest of the base64 value above it. If so, join the two lines", p.line)
 	}
-	p.add(a, value, rest)
+	if err != nil {
+		return fmt.Errorf("line %s: for %s, %w", locate(p.line, a.printableName()), p.dialect.Reader(), err)
+	}
+	p.add(a, value, rest, Warning{})
 	return nil
-}
-
-func (p *parser) add(a assignment, value, rest string) {
-	p.entries = append(p.entries, Entry{Name: a.name, Value: value, Line: p.line, Quoted: a.isQuoted(), Exported: a.exported})
-	p.advanceTo(rest)
 }
 
 func (p *parser) readWithWarnings(a assignment) error {
 	value, rest, problem, ok := readDefault(a)
 	if !ok {
-		return fmt.Errorf("line %d: the quotes around the value of %s do not match. "+
-			"End the value with a matching quote. Only a comment can follow that quote", p.line, a.name)
+		return fmt.Errorf("line %s: the quotes around the value do not match. "+
+			"End the value with a matching quote. Only a comment can follow that quote", locate(p.line, a.printableName()))
 	}
 
 	// Without the later lines, an open quote cannot make each comparison scan the whole file.
 	a.text = a.text[:len(a.text)-len(rest)]
-	if warning := compareDialects(a, value, problem, p.hadCRLF); warning.Problem != "" {
-		warning.Line = p.line
-		p.warnings = append(p.warnings, warning)
-	}
-
-	if p.seen[a.name] {
-		p.warnings = append(p.warnings, Warning{Line: p.line, Name: a.name, Problem: repeatedKey})
-	}
-	p.seen[a.name] = true
-
-	p.add(a, value, rest)
+	p.add(a, value, rest, compareDialects(a, value, problem, p.hadCRLF))
 	return nil
+}
+
+// add records an assignment, and its warning if that has a Problem.
+func (p *parser) add(a assignment, value, rest string, warning Warning) {
+	isWrapped := !a.isQuoted() && isWrappedBase64(value, rest)
+	switch {
+	case isWrapped:
+		p.warn(a, Warning{Problem: wrappedBase64, Risk: Likely})
+	case warning.Problem != "" && !p.inTail:
+		p.warn(a, warning)
+	}
+	p.inTail = isWrapped
+
+	if p.dialect == "" {
+		known := len(p.seen)
+		p.seen[a.name] = struct{}{}
+		if len(p.seen) == known {
+			p.warn(a, Warning{Problem: repeatedKey, Risk: Likely})
+		}
+	}
+
+	p.entries = append(p.entries, Entry{Name: a.name, Value: value, Line: p.line, Quoted: a.isQuoted(), Exported: a.exported})
+	p.advanceTo(rest)
+}
+
+func (p *parser) warn(a assignment, warning Warning) {
+	warning.Line = p.line
+	warning.Name = a.printableName()
+	p.warnings = append(p.warnings, warning)
 }

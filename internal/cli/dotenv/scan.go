@@ -19,6 +19,16 @@ type assignment struct {
 
 func (a assignment) isQuoted() bool { return startsWithAny(trimIndent(a.text), `'"`) }
 
+// printableName is empty if the name may be part of a secret: the start of a URL, or base64 before its padding.
+func (a assignment) printableName() string {
+	line, _ := cutLine(a.text)
+	mayBePadding := trimIndent(line) == "" || line[0] == '='
+	if mayBePadding || strings.ContainsAny(a.name, ":/") {
+		return ""
+	}
+	return a.name
+}
+
 func cutAssignment(text string) (a assignment, found bool) {
 	text = trimIndent(text)
 	if after, hasExport := strings.CutPrefix(text, "export"); hasExport && after != trimIndent(after) {
@@ -94,10 +104,33 @@ const (
 	digits   = "0123456789"
 )
 
+// cutUniversalLine reads the most common line, NAME=word, which every dialect reads alike. It saves most of the time for a large file.
+func cutUniversalLine(text string) (name, value, rest string, found bool) {
+	line, rest, _ := strings.Cut(text, "\n")
+	name, value, found = strings.Cut(line, "=")
+	if !found || name == "" || startsWithAny(name, digits) {
+		return "", "", "", false
+	}
+	return name, value, rest, isWord(name, "_") && isWord(value, "_@%+:,./-")
+}
+
+// isWord reports whether the text has only ASCII letters, digits and the given punctuation.
+func isWord(text, punctuation string) bool {
+	for _, c := range []byte(text) {
+		isLower := 'a' <= c && c <= 'z'
+		isUpper := 'A' <= c && c <= 'Z'
+		isDigit := '0' <= c && c <= '9'
+		if !isLower && !isUpper && !isDigit && strings.IndexByte(punctuation, c) < 0 {
+			return false
+		}
+	}
+	return true
+}
+
 func containsOnly(text, characters string) bool { return strings.TrimLeft(text, characters) == "" }
 
 func isVariableName(name string) bool {
-	return startsWithAny(name, letters+"_") && containsOnly(name, letters+digits+"_")
+	return startsWithAny(name, letters+"_") && isWord(name, "_")
 }
 
 func hasInvisibleEdge(value string) bool {

@@ -7,104 +7,153 @@ import (
 	"strings"
 )
 
-// Warning names an assignment that may not be read as it was meant. It contains no value.
-type Warning struct {
-	Line          int
-	Name, Problem string
-	Differing     []Dialect // these would read another value
-	Cures         []Dialect // if any differ, Parse reads the line exactly with each of these
-}
-
-func (w Warning) String() string { return fmt.Sprintf("Line %d, %s: %s", w.Line, w.Name, w.Problem) }
-
-// HashKept is the Problem of an unquoted value that contains "#".
-const HashKept = "“#” was kept as part of the value. To start a comment, put a space before the “#”."
+// Risk is how probable it is that a value is not the one that was meant.
+type Risk int
 
 const (
-	notExpanded = "“$” was kept, because variables are not expanded. " +
-		"Write the full value, or use single quotes if the “$” belongs to it."
-	dollarsKept   = "“$$” was kept, but Docker Compose reads it as one “$”. To keep both, use single quotes."
-	backslashRead = `a backslash was read as an escape, such as \n for a line break. To keep the backslash, use single quotes.`
-	quotesKept    = "the quotes were kept as part of the value. To quote a value, use straight single quotes."
-	invisibleKept = "the value begins or ends with an invisible character, such as a no-break space. That character was kept in the value."
+	Unlikely Risk = iota // only a shell differs, and the line cannot have been written for one
+	Possible
+	Likely
+)
+
+// Warning names an assignment that may not be read as it was meant. It contains no value.
+type Warning struct {
+	Line      int
+	Name      string // empty if it may be part of a value
+	Problem   string
+	Risk      Risk
+	Differing []Dialect // these would read another value
+}
+
+func (w Warning) String() string { return "Line " + locate(w.Line, w.Name) + ": " + w.Problem }
+
+func locate(line int, name string) string {
+	if name == "" {
+		return fmt.Sprint(line)
+	}
+	return fmt.Sprintf("%d, %s", line, name)
+}
+
+// HashKept is the Problem of an unquoted value that contains "#".
+const HashKept = "“#” was kept, but Node.js cuts the value there."
+
+const (
+	notExpanded   = "“$” was kept, because variables are not expanded."
+	dollarsKept   = "“$$” was kept, but Docker Compose reads it as one “$”."
+	backslashRead = `a backslash was read as an escape, such as \n for a line break.`
+	quotesKept    = "the quotes were kept, because they are not straight single or double quotes."
+	invisibleKept = "an invisible character at the start or end of the value was kept."
 	wrappedBase64 = "the next line may be the rest of this base64 value, but was read as a key. If so, join the two lines."
-	commentRead   = "“#” was read as the start of a comment, but Docker Compose keeps it in the value. Move the comment to its own line."
+	commentRead   = "“#” started a comment, but Docker Compose keeps it in the value."
 	crlfConverted = "the Windows line ends in this value were read as LF, but Docker Compose keeps them."
+	shellSyntax   = "a space or a special character was kept, but a shell interprets it."
 	repeatedKey   = "this key is set more than once. The last value is used."
 )
 
-// compareDialects returns the warning for a value that readDefault read, with an empty Problem if there is none. The assignment
-// has LF line ends: a shell would keep the CR of a Windows file in every value, but nobody means that.
-func compareDialects(a assignment, value, problem string, hadCRLF bool) Warning {
-	warning := Warning{Name: a.name, Problem: problem}
-	if isUniversal(a) {
-		return warning
+// Summarize returns the first ten warnings, the first of each further kind, and a count of the others.
+func Summarize(warnings []Warning) (lines []string) {
+	const limit = 10
+
+	isShown := map[string]bool{}
+	for _, warning := range warnings {
+		if len(lines) < limit || !isShown[warning.Problem] {
+			lines = append(lines, warning.String())
+			isShown[warning.Problem] = true
+		}
 	}
 
-	lostCR := hadCRLF && strings.Contains(strings.TrimSuffix(a.text, "\n"), "\n")
+	if more := len(warnings) - len(lines); more > 0 {
+		lines = append(lines, fmt.Sprintf("… and %d more like these.", more))
+	}
+	return lines
+}
 
-	var cures []Dialect
-	keepsComment := false
+// differences are how the other programs read an assignment.
+type differences struct {
+	dialects     []Dialect
+	keepsComment bool  // in Compose
+	changesName  bool  // in any of them
+	shellErr     error // nil if a shell reads one exact value
+}
+
+func findDifferences(a assignment, value string, lostCR bool) (d differences) {
 	for _, dialect := range []Dialect{Compose, Node, Shell} {
 		theirs, rest, err := dialect.read(a)
 		if errors.Is(err, errNotAssignment) {
 			continue
 		}
 
-		isExact := err == nil && rest == ""
 		keepsCR := lostCR && dialect == Compose
-		if !isExact || theirs != value || keepsCR {
-			warning.Differing = append(warning.Differing, dialect)
+		if err != nil || rest != "" || theirs != value || keepsCR {
+			d.dialects = append(d.dialects, dialect)
 		}
 
-		if dialect == Compose {
-			keepsComment = strings.Contains(theirs, "#") && !strings.Contains(value, "#")
-		}
-
-		refusesFile := hadCRLF && dialect == Shell
-		if isExact && !refusesFile {
-			cures = append(cures, dialect)
+		d.changesName = d.changesName || errors.Is(err, errName)
+		switch dialect {
+		case Compose:
+			d.keepsComment = strings.Contains(theirs, "#") && !strings.Contains(value, "#")
+		case Shell:
+			d.shellErr = err
 		}
 	}
-	if len(warning.Differing) == 0 {
+	return d
+}
+
+// compareDialects returns the warning for a value that readDefault read, with an empty Problem if there is none. The assignment
+// has LF line ends: a shell would keep the CR of a Windows file in every value, but nobody means that.
+func compareDialects(a assignment, value, problem string, hadCRLF bool) Warning {
+	lostCR := hadCRLF && strings.Contains(strings.TrimSuffix(a.text, "\n"), "\n")
+	d := findDifferences(a, value, lostCR)
+
+	warning := Warning{Problem: problem, Risk: Likely, Differing: d.dialects}
+	if len(d.dialects) == 0 {
 		return warning
 	}
 
-	warning.Cures = cures
-	if _, _, err := Literal.read(a); err == nil && !a.isQuoted() { // a file for Literal has no reason to quote
-		warning.Cures = append(warning.Cures, Literal)
-	}
-
-	composeInterpolates := slices.Contains(warning.Differing, Compose) && !startsWithAny(trimIndent(a.text), "'")
+	composeInterpolates := slices.Contains(d.dialects, Compose) && !startsWithAny(trimIndent(a.text), "'")
+	onlyShellDiffers := d.dialects[0] == Shell
 	switch {
 	case composeInterpolates && strings.Contains(value, "$$"):
 		warning.Problem = dollarsKept
 	case problem != "":
 	case composeInterpolates && hasDollarBefore(value, letters+"_"):
 		warning.Problem = notExpanded
-	case keepsComment:
-		warning.Problem = commentRead
+	case d.keepsComment:
+		warning.Problem, warning.Risk = commentRead, Possible
 	case lostCR:
-		warning.Problem = crlfConverted
+		warning.Problem, warning.Risk = crlfConverted, Possible
+	case onlyShellDiffers && !a.isQuoted():
+		warning.Problem, warning.Risk = shellSyntax, riskOfShellSyntax(a, value, d.shellErr)
 	default:
-		warning.Problem = describeDifference(warning.Differing)
-		if !a.isQuoted() && !isPlain(value) {
-			warning.Problem += " To keep the value as it is, use single quotes."
-		}
+		warning.Problem, warning.Risk = d.describe(a), Possible
 	}
 	return warning
 }
 
-// isUniversal recognizes the most common line, NAME=word, which every dialect reads alike. It saves most of the time for a large file.
-func isUniversal(a assignment) bool {
-	hasPlainName := isVariableName(a.name) && !a.exported && !a.spaceAfterName
-	return hasPlainName && isPlain(strings.TrimSuffix(a.text, "\n"))
+func riskOfShellSyntax(a assignment, value string, shellErr error) Risk {
+	hasOperator := errors.Is(shellErr, errShellSyntax) && strings.ContainsAny(value, "&|<>")
+	worksInShell := shellErr == nil || strings.HasPrefix(value, "~")
+	switch {
+	case hasOperator:
+		return Unlikely
+	case a.exported && worksInShell:
+		return Likely
+	}
+	return Possible
 }
 
-func describeDifference(differing []Dialect) string {
+func (d differences) describe(a assignment) string {
 	var readers []string
-	for _, dialect := range differing {
+	for _, dialect := range d.dialects {
 		readers = append(readers, dialect.Reader())
 	}
-	return strings.Join(readers, " or ") + " may read this line differently."
+
+	part := "the spaces or special characters"
+	switch {
+	case d.changesName:
+		part = "the name"
+	case strings.Contains(a.text, `\`):
+		part = "a backslash"
+	}
+	return strings.Join(readers, " or ") + " may read " + part + " differently."
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
@@ -29,7 +30,12 @@ func declareEnvFileFlags(f *flag.FlagSet, files *cli.Values) {
 func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error) {
 	variables := map[string]fileVariable{}
 	for _, file := range files {
-		entries, warnings, err := loadEnvFile(file, c.Dialect())
+		content, err := readEnvFile(file)
+		if err != nil {
+			return nil, cli.Usagef("Error reading -env-file %q: %w", file, err)
+		}
+
+		entries, warnings, err := dotenv.Parse(content, c.Dialect())
 		if err != nil {
 			return nil, cli.Usagef("Error reading -env-file %q: %w", file, err)
 		}
@@ -53,31 +59,40 @@ func parseEnvFiles(c *cli.Call, files []string) (map[string]fileVariable, error)
 			isReference[entry.Line] = value.Path != ""
 		}
 
-		for _, warning := range warnings {
-			isAboutFieldSeparator := isReference[warning.Line] && warning.Problem == dotenv.HashKept
-			if !isAboutFieldSeparator {
-				c.Warn(fmt.Sprintf("WARNING! %q: %s", file, cli.EnvWarning(warning)))
-			}
-		}
+		warnings = slices.DeleteFunc(warnings, func(warning dotenv.Warning) bool {
+			return isReference[warning.Line] && warning.Problem == dotenv.HashKept // it separates the field
+		})
+		warnOfEnvFile(c, file, content, warnings)
 	}
 	return variables, nil
 }
 
-func loadEnvFile(name string, dialect dotenv.Dialect) (entries []dotenv.Entry, warnings []dotenv.Warning, err error) {
+func warnOfEnvFile(c *cli.Call, file string, content []byte, warnings []dotenv.Warning) {
+	least := dotenv.Likely // a service would log the others at every start
+	if c.ErrIsTerminal {
+		least = dotenv.Unlikely
+	}
+
+	for _, line := range cli.EnvWarnings(content, warnings, least) {
+		c.Warn(fmt.Sprintf("WARNING! %q: %s", file, line))
+	}
+}
+
+func readEnvFile(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, nil, errors.Unwrap(err) // the caller names the file
+		return nil, errors.Unwrap(err) // the caller names the file
 	}
 	defer file.Close()
 
 	content, err := io.ReadAll(io.LimitReader(file, maxEnvFileSize+1))
 	if err != nil {
-		return nil, nil, errors.Unwrap(err)
+		return nil, errors.Unwrap(err)
 	}
 	if len(content) > maxEnvFileSize {
-		return nil, nil, fmt.Errorf("it is larger than %d MiB: check that it is a .env file", maxEnvFileSize>>20)
+		return nil, fmt.Errorf("it is larger than %d MiB: check that it is a .env file", maxEnvFileSize>>20)
 	}
-	return dotenv.Parse(content, dialect)
+	return content, nil
 }
 
 // addFileVariables adds the variables that no -env flag has set. It never reads an overridden reference.

@@ -23,7 +23,7 @@ type Refusal = { refusal: string; value?: undefined; rest?: undefined }
 export const notAssignment: Refusal = { refusal: 'this is not an assignment. Write NAME=value with a valid name and no spaces, or quote the value' }
 const expansion = { refusal: 'the value uses a variable or a command, which is never expanded. Write the full value in single quotes' }
 const quotes = { refusal: 'the quotes do not match. End the value with a matching quote. Only a comment can follow that quote' }
-const oddName = { refusal: 'the name would be changed or ignored. Rename the key' }
+export const oddName = { refusal: 'the name would be changed or ignored. Rename the key' }
 const nodeSpace = { refusal: 'its parsers disagree about a tab, an extra space or an invisible character here. Remove it' }
 const nodeEscape = { refusal: 'its parsers disagree about a carriage return, or a backslash before a quote. Use other quotes, and no \\r' }
 const shellSyntax = { refusal: 'the value has a space or a special character outside single quotes. Put the value in single quotes' }

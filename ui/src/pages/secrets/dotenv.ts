@@ -1,5 +1,5 @@
 import { asText, type Data } from './data'
-import { type Assignment, type Dialect, notAssignment, readAs, readers, skipBlank } from './dotenv-dialects'
+import { type Assignment, type Dialect, notAssignment, oddName, readAs, readers, skipBlank } from './dotenv-dialects'
 
 // Reads and writes .env files. There is no standard: shells, Docker Compose and Node.js read the same file differently. A file that we
 // write is exact for a POSIX shell, and for dotenv wherever one spelling suits both. Reading expands and runs nothing.
@@ -16,21 +16,21 @@ const assignment = /[ \t]*(export[ \t]+)?([\p{L}\p{N}_.:/-]+)([ \t]*)=/uy
 const beforeQuote = /[ \t]*(?=['"])/y
 const quotedPart = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\(')/y
 const restOfLine = /([^\r\n]*)[\r\n]?/y
-// openssl and base64 wrap their output at 64 and 76 columns. The padding makes the last line look like an assignment.
-const fullBase64Line = /^(?:[A-Za-z0-9+/]{64}|[A-Za-z0-9+/]{76})$/
-const lastBase64Line = /^(?:[A-Za-z0-9/]{4})*[A-Za-z0-9/]{2}[A-Za-z0-9/=]=(?:\n|$)/
+const lastBase64Line = /^(?:[A-Za-z0-9/]{4})*[A-Za-z0-9/]{2}[A-Za-z0-9/=]=(?=[\r\n]|$)/
 // Any other backslash is part of the value, as in "CORP\svc".
 const escapes: Record<string, string> = { n: '\n', r: '\r', '\\': '\\', '"': '"', $: '$', '`': '`', '\n': '' }
 const expansion = /\$[{(A-Z]/
-const notExpanded = '“$” was kept, because variables are not expanded. Write the full value, or use single quotes if the “$” belongs to it.'
+const notExpanded = '“$” was kept, because variables are not expanded.'
+const wrappedBase64 = 'the next line may be the rest of this base64 value, but was read as a key. If so, join the two lines.'
 
-/** Parses a .env file. With a dialect, each line is read as its programs do, and there are no warnings. Throws an Error that names the line. */
+/** Parses a .env file. With a dialect, each line is read as its programs do, and only wrapped base64 gets a warning. Errors name the line. */
 export function parseEnv(file: string, dialect?: Dialect): Parsed {
   // In a file with LF, a lone CR stays, because between quotes it is part of the value.
   const text = dialect ? file : file.replace(file.includes('\n') ? /\r\n/g : /\r/g, '\n')
   const hadCRLF = file.includes('\r\n')
   const values = new Map<string, string>()
-  const warnings: string[] = []
+  const warnings: Warning[] = []
+  let inTail = false // the line may be the rest of a base64 value
   let at = 0
   let line = 1
   const advanceTo = (end: number) => {
@@ -54,30 +54,67 @@ export function parseEnv(file: string, dialect?: Dialect): Parsed {
     }
 
     const [, prefix = '', name, space] = take(assignment) ?? []
-    if (!name) throw new Error(`${where} is not in the form NAME=value.`)
+    if (!name) throw new Error(`${where} is not in the form NAME=value.${dialect ? ' Correct it, or remove it.' : ''}`)
     const head = { name, prefix, spaceAfterName: space !== '' }
+    const valueStart = at
+    const assigned = { ...head, text: text.slice(at) }
+    const place = mayBeSecret(assigned) ? where : `${where}, ${name}`
 
+    let value: string
+    let problem: string | undefined
     if (dialect) {
-      const read = readAs(dialect, { ...head, text: text.slice(at) })
-      if (read.refusal !== undefined) throw new Error(`${where}, ${name}: for ${readers[dialect]}, ${read.refusal}.`)
-      values.set(name, read.value)
+      const read = readAs(dialect, assigned)
+      if (read.refusal !== undefined && inTail) throw new Error(`${where} may be the rest of the base64 value above it. If so, join the two lines.`)
+      if (read.refusal !== undefined) throw new Error(`${place}: for ${readers[dialect]}, ${read.refusal}.`)
+      value = read.value
       advanceTo(text.length - read.rest.length)
-      continue
+    } else {
+      const read = take(beforeQuote) ? readQuoted(take) : readBare(take(restOfLine)?.[1] ?? '')
+      if (!read)
+        throw new Error(`${place}: the quotes around the value do not match. End the value with a matching quote. Only a comment can follow that quote.`)
+      value = read.value
+      problem = compareDialects({ ...head, text: text.slice(valueStart, at) }, read, hadCRLF)
     }
 
-    const valueStart = at
-    const read = take(beforeQuote) ? readQuoted(take) : readBare(take(restOfLine)?.[1] ?? '', text.slice(at))
-    if (!read)
-      throw new Error(
-        `${where}: the quotes around the value of ${name} do not match. End the value with a matching quote. Only a comment can follow that quote.`,
-      )
+    const isWrapped = !isQuoted(assigned) && isWrappedBase64(value, text.slice(at))
+    if (isWrapped) warnings.push({ place, problem: wrappedBase64 })
+    else if (problem && !inTail) warnings.push({ place, problem })
+    inTail = isWrapped
 
-    const warning = compareDialects({ ...head, text: text.slice(valueStart, at) }, read, hadCRLF)
-    if (warning) warnings.push(`${where}, ${name}: ${warning}`)
-    if (values.has(name)) warnings.push(`${where}, ${name}: this key is set more than once. The last value is used.`)
-    values.set(name, read.value)
+    if (!dialect && values.has(name)) warnings.push({ place, problem: 'this key is set more than once. The last value is used.' })
+    values.set(name, value)
   }
-  return { data: Object.fromEntries(values), warnings }
+  return { data: Object.fromEntries(values), warnings: summarize(warnings) }
+}
+
+interface Warning {
+  place: string
+  problem: string
+}
+
+/** The first ten warnings, the first of each further kind, and a count of the others. */
+function summarize(warnings: Warning[]): string[] {
+  const lines: string[] = []
+  const shown = new Set<string>()
+  for (const { place, problem } of warnings) {
+    if (lines.length < 10 || !shown.has(problem)) lines.push(`${place}: ${problem}`)
+    shown.add(problem)
+  }
+
+  const more = warnings.length - lines.length
+  return more > 0 ? [...lines, `… and ${more} more like these.`] : lines
+}
+
+const isQuoted = ({ text }: Assignment) => /^[ \t]*['"]/.test(text)
+
+/** Whether the name may be part of a secret: the start of a URL, or base64 before its padding. */
+const mayBeSecret = ({ name, text }: Assignment) => /[:/]/.test(name) || /^(?:=|[ \t]*(?:[\r\n]|$))/.test(text)
+
+/** The padded last line of base64 looks like an assignment. At widths other than openssl's and base64's, it takes a "/" to tell it from a name. */
+function isWrappedBase64(value: string, nextLines: string): boolean {
+  const tail = /^[A-Za-z0-9+/]{32,}$/.test(value) && lastBase64Line.exec(nextLines)?.[0]
+  if (!tail) return false
+  return [64, 76].includes(value.length) || tail.includes('/')
 }
 
 /** The warning for a value. The assignment has LF line ends: a shell would keep the CR of a Windows file, but nobody means that. */
@@ -91,16 +128,17 @@ function compareDialects(line: Assignment, { value, warning }: Value, hadCRLF: b
   if (differing.length === 0) return warning
 
   const composeInterpolates = differing.includes('compose') && !/^[ \t]*'/.test(line.text)
-  if (composeInterpolates && value.includes('$$')) return '“$$” was kept, but Docker Compose reads it as one “$”. To keep both, use single quotes.'
+  if (composeInterpolates && value.includes('$$')) return '“$$” was kept, but Docker Compose reads it as one “$”.'
   if (warning) return warning
   if (composeInterpolates && /\$[A-Za-z_]/.test(value)) return notExpanded
-  if (readAs('compose', line).value?.includes('#') && !value.includes('#'))
-    return '“#” was read as the start of a comment, but Docker Compose keeps it in the value. Move the comment to its own line.'
+  if (readAs('compose', line).value?.includes('#') && !value.includes('#')) return '“#” started a comment, but Docker Compose keeps it in the value.'
   if (lostCR) return 'the Windows line ends in this value were read as LF, but Docker Compose keeps them.'
+  if (differing[0] === 'shell' && !isQuoted(line)) return 'a space or a special character was kept, but a shell interprets it.'
 
-  const difference = `${differing.map((dialect) => readers[dialect]).join(' or ')} may read this line differently.`
-  const quotesHelp = !/^[ \t]*['"]/.test(line.text) && !isPlain(value)
-  return quotesHelp ? `${difference} To keep the value as it is, use single quotes.` : difference
+  let part = 'the spaces or special characters'
+  if (differing.some((dialect) => readAs(dialect, line) === oddName)) part = 'the name'
+  else if (line.text.includes('\\')) part = 'a backslash'
+  return `${differing.map((dialect) => readers[dialect]).join(' or ')} may read ${part} differently.`
 }
 
 type Take = (pattern: RegExp) => RegExpExecArray | null
@@ -115,23 +153,19 @@ function readQuoted(take: Take): Value | undefined {
   for (let part = take(quotedPart); part; part = take(quotedPart)) {
     const [, single, double, apostrophe] = part
     const decoded = double?.replace(/\\([\s\S])/g, (all, c: string) => escapes[c] ?? all)
-    if (decoded !== double) read.warning = 'a backslash was read as an escape, such as \\n for a line break. To keep the backslash, use single quotes.'
+    if (decoded !== double) read.warning = 'a backslash was read as an escape, such as \\n for a line break.'
     else if (expansion.test(double ?? '')) read.warning = notExpanded
     read.value += decoded ?? single ?? apostrophe
   }
   return take(blank) ? read : undefined
 }
 
-function readBare(rest: string, nextLines: string): Value {
+function readBare(rest: string): Value {
   // Without the lookbehind, a long run of spaces takes quadratic time.
   const value = rest.replace(/[ \t]#[\s\S]*/, '').replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, '')
-  if (fullBase64Line.test(value) && lastBase64Line.test(nextLines))
-    return { value, warning: 'the next line may be the rest of this base64 value, but was read as a key. If so, join the two lines.' }
-  if (value.includes('#')) return { value, warning: '“#” was kept as part of the value. To start a comment, put a space before the “#”.' }
-  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/s.test(value))
-    return { value, warning: 'the quotes were kept as part of the value. To quote a value, use straight single quotes.' }
-  if (value !== value.trim())
-    return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. That character was kept in the value.' }
+  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/s.test(value)) return { value, warning: 'the quotes were kept, because they are not straight single or double quotes.' }
+  if (value.includes('#')) return { value, warning: '“#” was kept, but Node.js cuts the value there.' }
+  if (value !== value.trim()) return { value, warning: 'an invisible character at the start or end of the value was kept.' }
   if (expansion.test(value)) return { value, warning: notExpanded }
   return { value }
 }
@@ -165,7 +199,7 @@ function whyOmitted(key: string, value: string): string | undefined {
 /** Whether every dialect reads the value without quotes. An interactive shell expands "!", and some locales split words outside ASCII. */
 function isPlain(value: string): boolean {
   const mayExpand = /(?:^|:)[~=]|=~/.test(value)
-  // Unquoted, "kv put" would refuse a=1,b=2 as a connection string.
+  // Unquoted, "kv put" would take a=1,b=2 for a connection string.
   const resemblesPairs = /^[^=,]*=*,.*=/.test(value)
   return !mayExpand && !resemblesPairs && /^[\w@%+:,./=~^?*[\]-]*$/.test(value)
 }
