@@ -150,6 +150,7 @@ func testWriteSummary(t *treeTest) {
 	t.lacks(t.typing("").kv("patch v2/app B=2", 0, "version 5: no changes."), "undo")
 	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete -versions=1 'v2/a;b'")
 	t.typing("").kv("put v2/url postgres://u:s3cret-value@db/x?sslmode=require", 0, "added postgres://***@db/x?sslmode")
+	t.typing("").kv("put v2/encoded c2VjcmV0MTI= emptyValue=", 0, "added c2V*** and emptyValue")
 	t.typing("").kv("put v2/url A=1 -cas=0", 2, "v2/url is at version 1, and -cas is 0")
 	t.typing("").kv("put v2/url/ A=1", 0, "nothing below it")
 

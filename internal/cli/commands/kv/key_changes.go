@@ -3,6 +3,7 @@ package kv
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -19,7 +20,7 @@ type versionKeys struct {
 	number    int64
 	created   time.Time
 	destroyed bool
-	digests   map[string][sha256.Size]byte // by key; nil if the version is deleted or destroyed
+	digests   map[string][sha256.Size]byte // by shownKey; nil if the version is deleted or destroyed
 	hasValues bool                         // false if the token may read only the names of the keys
 }
 
@@ -78,8 +79,8 @@ func digestsOf(data map[string]any) map[string][sha256.Size]byte {
 
 	digests := map[string][sha256.Size]byte{}
 	for key, value := range data {
-		encoded, _ := json.Marshal(value) // it was decoded from JSON
-		digests[key] = sha256.Sum256(encoded)
+		encoded, _ := json.Marshal([]any{key, value}) // it was decoded from JSON
+		digests[shownKey(key, value)] = sha256.Sum256(encoded)
 	}
 	return digests
 }
@@ -135,14 +136,26 @@ func (k keyChanges) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// withoutPassword hides the credentials in a key that is really a URL, which "kv put PATH URL" split at its first "=".
-func withoutPassword(key string) string {
-	scheme, rest, isURL := strings.Cut(key, "://")
-	at := strings.LastIndex(rest, "@")
-	if !isURL || at < 0 {
-		return key
+// shownKey hides a key that is really a value, which was split at its first "=": a URL with credentials, or base64.
+func shownKey(key string, value any) string {
+	if rest, ok := value.(string); ok && isBase64(key+"="+rest) {
+		return key[:3] + "***"
 	}
-	return scheme + "://***" + rest[at:]
+
+	scheme, rest, isURL := strings.Cut(key, "://")
+	if at := strings.LastIndex(rest, "@"); isURL && at >= 0 {
+		return scheme + "://***" + rest[at:]
+	}
+	return key
+}
+
+// isBase64 is false for what is more likely a name with an empty value.
+func isBase64(text string) bool {
+	const minLength = 10
+	if _, err := base64.StdEncoding.Strict().DecodeString(text); err != nil || strings.Index(text, "=") < minLength {
+		return false
+	}
+	return text != strings.ToLower(text) && text != strings.ToUpper(text)
 }
 
 // describeKeys names the first few keys, so that a summary fits on a line.
@@ -150,7 +163,7 @@ func describeKeys(keys []string) string {
 	const maxNames = 5
 	var names []string
 	for _, key := range keys[:min(len(keys), maxNames)] {
-		names = append(names, cli.NameFormat(cli.VisibleName).On(true)(withoutPassword(key)))
+		names = append(names, cli.NameFormat(cli.VisibleName).On(true)(key))
 	}
 
 	switch {
