@@ -28,6 +28,8 @@ type Options struct {
 
 	OnRestart  func(changedNames []string)
 	OnPostpone func(delay time.Duration) // the variables change too often
+
+	OnAwaitExit func(delay time.Duration) // optional; a restart waits, because the process was told to exit
 }
 
 // Supervisor runs one process at a time.
@@ -41,6 +43,9 @@ type Supervisor struct {
 
 // New returns a Supervisor that has no variables yet.
 func New(o Options) *Supervisor {
+	if o.OnAwaitExit == nil {
+		o.OnAwaitExit = func(time.Duration) {}
+	}
 	return &Supervisor{options: o, changed: make(chan struct{}, 1)}
 }
 
@@ -112,6 +117,7 @@ func (s *Supervisor) Run(ctx context.Context, signals <-chan os.Signal) (code in
 				continue
 			}
 			if delay := child.GracePeriod - time.Since(interrupted); !interrupted.IsZero() && delay > 0 {
+				s.options.OnAwaitExit(delay)
 				due = time.After(delay) // the process was just told to exit, so do not restart it yet
 				continue
 			}

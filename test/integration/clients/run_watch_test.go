@@ -221,6 +221,50 @@ func TestRunWatchOutlastsFailures(t *testing.T) {
 	j.await("stdout", "a1 b1\na1 b2\n")
 }
 
+func TestRunWatchOutlastsOversizedValues(t *testing.T) {
+	t.Parallel()
+	m := newDevTeam(t)
+	m.put("app", map[string]any{"A": "a1"})
+
+	// Linux allows a quarter of the stack for all variables.
+	j := m.background(m.asDeveloper() + "ulimit -s 1024; " + watchEverySecond + `-env=secret/app -- sh -c 'echo $A; exec sleep 1000'`)
+	j.await("stdout", "a1\n")
+
+	m.put("app", map[string]any{"A": strings.Repeat("x", 200_000)})
+	j.await("stderr", "WARNING!{any}secret/app{any} A is too large{any}\n")
+	_, stderr, code := m.shell(t, m.asDeveloper()+"vault run -env=secret/app -- true")
+	if code != 126 || !strings.Contains(stderr, " A is too large") {
+		t.Errorf("at the start: exit code %d, stderr %q", code, stderr)
+	}
+
+	m.put("app", map[string]any{"A": "a2"})
+	j.await("stdout", "a1\na2\n")
+
+	large := strings.Repeat("x", 100_000)
+	m.put("app", map[string]any{"A": large, "B": large, "C": large})
+	poll.Until(t, "the warning", func() bool { return strings.Contains(j.read("stderr"), "262144 bytes in total") })
+
+	m.put("app", map[string]any{"A": "a3"})
+	j.await("stdout", "a1\na2\na3\n")
+}
+
+func TestRunWatchSaysThatARestartWaits(t *testing.T) {
+	t.Parallel()
+	m := newDevTeam(t)
+	m.put("app", map[string]any{"A": "a1"})
+
+	j := m.background(m.asDeveloper() + watchEverySecond +
+		`-env=secret/app -- sh -c 'trap "echo survived" INT; echo $A; while :; do sleep 1; done'`)
+	j.await("stdout", "a1\n")
+	if err := j.cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	j.await("stdout", "a1\nsurvived\n")
+
+	m.put("app", map[string]any{"A": "a2"})
+	j.await("stderr", "{any}interrupted{any}the restart waits for {any}s.\n")
+}
+
 func TestRunWatchMasksOldAndNewValues(t *testing.T) {
 	t.Parallel()
 	m := newDevTeam(t)

@@ -32,7 +32,17 @@ func (r *runner) findProgram() (string, error) {
 // replaceProcess replaces this process with the program. It returns only if that fails.
 func (r *runner) replaceProcess(program string) error {
 	err := syscall.Exec(program, r.Args, child.Environment(r.variables())) //nolint:gosec // the user chose this command
-	return &cli.Error{Code: exitCannotRun, Err: fmt.Errorf("the command %s cannot be run: %w", program, err)}
+	return r.startError(fmt.Errorf("the command %s cannot be run: %w", program, err))
+}
+
+// startError explains the system's "argument list too long", which names neither the variable nor the limit.
+func (r *runner) startError(err error) error {
+	if errors.Is(err, syscall.E2BIG) {
+		if cause := child.CheckSize(r.Args, r.variables()); cause != nil {
+			err = fmt.Errorf("%w, because %w", err, cause)
+		}
+	}
+	return &cli.Error{Code: exitCannotRun, Err: err}
 }
 
 // runChild runs the program once as a child process, and revokes the leases when it exits.
@@ -45,7 +55,7 @@ func (r *runner) runChild(ctx context.Context) error {
 	process, err := output.start(r.Args, r.variables(), child.Options{})
 	if err != nil {
 		r.revoke(r.leases())
-		return &cli.Error{Code: exitCannotRun, Err: err}
+		return r.startError(err)
 	}
 
 	stopRenewals := func() {}

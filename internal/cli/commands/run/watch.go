@@ -53,7 +53,7 @@ func (r *runner) watch(ctx context.Context) error {
 
 	if err != nil {
 		_ = w.output.finish(r.IO, code, signals) // err says more than a failure to copy the previous program's output
-		return &cli.Error{Code: exitCannotRun, Err: err}
+		return r.startError(err)
 	}
 	return w.output.finish(r.IO, code, signals)
 }
@@ -104,10 +104,18 @@ func newWatcher(r *runner, paths []string) *watcher {
 			r.Note(fmt.Sprintf("Restarting the program, because %s changed.", strings.Join(changedNames, ", ")))
 		},
 		OnPostpone: func(delay time.Duration) {
-			r.Note(fmt.Sprintf("Secrets change too often: the restart waits for %s.", max(delay.Round(time.Second), time.Second)))
+			r.Note(fmt.Sprintf("Secrets change too often: the restart waits for %s.", wholeSeconds(delay)))
+		},
+		OnAwaitExit: func(delay time.Duration) {
+			r.Note(fmt.Sprintf("A secret changed, but the program was interrupted and may be exiting: the restart waits for %s.",
+				wholeSeconds(delay)))
 		},
 	})
 	return w
+}
+
+func wholeSeconds(delay time.Duration) time.Duration {
+	return max(delay.Round(time.Second), time.Second)
 }
 
 func (w *watcher) publishVariables() {
@@ -175,7 +183,7 @@ func (w *watcher) update(ctx context.Context, subscription *render.Subscription)
 	w.problems.report(failures)
 }
 
-// replaceSecret keeps the previous secret and variables if the response lacks what the program needs.
+// replaceSecret keeps the previous secret and variables if the program could not start with the response.
 func (w *watcher) replaceSecret(ctx context.Context, path string, response *api.Secret) error {
 	replacement := w.secrets[path]
 	replacement.response = response
@@ -186,6 +194,9 @@ func (w *watcher) replaceSecret(ctx context.Context, path string, response *api.
 	candidate.secrets[path] = replacement
 	if err := candidate.collectVariables(ctx); err != nil {
 		return err
+	}
+	if err := child.CheckSize(w.Args, candidate.variables()); err != nil {
+		return cli.Responsef("Cannot use the new version of %s, because %w", path, err)
 	}
 
 	w.secrets = candidate.secrets
