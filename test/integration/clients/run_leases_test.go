@@ -133,6 +133,27 @@ func TestRunNamesTheCapabilityToRevoke(t *testing.T) {
 	}
 }
 
+func TestRunOutlivesItsToken(t *testing.T) {
+	t.Parallel()
+	m := newDevTeam(t)
+	redis := m.addRedis()
+
+	for _, flag := range []string{"", "-watch"} {
+		token := m.token(api.TokenCreateRequest{})
+		j := m.background(m.as(token) + "exec vault run " + flag +
+			" -env=A=database/creds/long#username -env=B=database/creds/short#username -- sh -c 'echo started; exec sleep 1000'")
+		j.await("stdout", "started\n")
+		m.write("auth/token/revoke", map[string]any{"token": token})
+		poll.Until(t, "the users' removal", func() bool { return len(redis.Users(t)) == 0 })
+
+		j.stop()
+		stderr := j.read("stderr")
+		if strings.Count(stderr, "the server revokes its leases.\n") != 1 || strings.Contains(stderr, "may still work") {
+			t.Errorf("with %q: stderr %q", flag, stderr)
+		}
+	}
+}
+
 // An agent does not revoke a token from a file, so it must revoke each lease.
 func TestAgentRevokesWithTheDefaultPolicy(t *testing.T) {
 	t.Parallel()

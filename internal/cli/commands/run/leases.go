@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/lease"
+	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/operator/throttle"
@@ -104,7 +105,16 @@ func (r *runner) revoke(leases []lease.Issued) {
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
 
+	isTokenInvalid := false
 	for _, failure := range lease.Revoke(ctx, r.client, leases) {
+		if remote.IsInvalidToken(failure.Err) {
+			isTokenInvalid = true
+			continue
+		}
 		r.WarnOf(cli.Responsef("Could not revoke the lease for %s, so its secret may still work: %w", failure.Path, failure.Err))
+	}
+
+	if isTokenInvalid {
+		r.Note("The token has expired or was revoked, so the server revokes its leases.")
 	}
 }
