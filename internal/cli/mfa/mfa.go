@@ -2,7 +2,6 @@ package mfa
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -49,14 +48,7 @@ func promptFactor(
 	if !method.UsesPasscode {
 		return "", nil
 	}
-
-	fmt.Fprintf(c.Stderr, "Code for the %s (will be hidden): ", cli.Printable(name))
-	typed, err := c.ReadPassword(ctx)
-	fmt.Fprintln(c.Stderr)
-	if err != nil {
-		return "", cli.Usagef("Error reading the code: %w", err)
-	}
-	return strings.TrimSpace(string(typed)), nil
+	return c.SecretInput(ctx, "Code for the "+cli.Printable(name))
 }
 
 // factorName returns a name such as "totp method phone". It has the ID only if nothing else tells the login's methods apart.

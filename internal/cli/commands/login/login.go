@@ -112,7 +112,7 @@ func (l *login) authenticate(ctx context.Context, c *cli.Call, client *api.Clien
 		secret, err = l.withMethod(ctx, c, client)
 	}
 	if err != nil {
-		return nil, cli.APIError("Error authenticating", cli.SuggestMethod(err, l.method))
+		return nil, adviseMethod(c, cli.APIError("Error authenticating", cli.SuggestMethod(err, l.method)))
 	}
 	if secret == nil {
 		return nil, cli.Responsef("The server sent no token: check that -method and -path refer to the same auth method")
@@ -187,7 +187,7 @@ func (l *login) withMethod(ctx context.Context, c *cli.Call, client *api.Client)
 			l.arguments["username"] = username
 		}
 		if username == "" {
-			return nil, cli.Usagef("The user name is missing: add username=NAME")
+			return nil, l.missingUsername(c)
 		}
 		delete(data, "username")
 		if password := c.Env("VAULT_LDAP_PASSWORD"); l.method == "ldap" && password != "" && data["password"] == nil {

@@ -1,10 +1,12 @@
 package login
 
 import (
+	"context"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
@@ -61,5 +63,21 @@ func TestSecondFactorWithoutAName(t *testing.T) {
 
 	if got := term.Run("login", "-method=jwt", "role=r"); got.Code != 0 || got.Stderr != "Code for the totp method (will be hidden): \n" {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestSecondFactorIsInterrupted(t *testing.T) {
+	term := clitest.NewTerminal(t, clitest.Serve(t, map[string]clitest.Response{"PUT auth/jwt/login": clitest.OK(needsCode)}))
+	var out strings.Builder
+	sys := cli.IO{
+		Stdout:       &out,
+		Stderr:       &out,
+		LookupEnv:    func(name string) (string, bool) { return term.Env[name], term.Env[name] != "" },
+		ReadPassword: func(context.Context) ([]byte, error) { return nil, context.Canceled },
+	}
+
+	code := cli.Run(t.Context(), strings.Fields("vault login -method=jwt role=r"), sys, clitest.NewTable(cli.Build{}), nil)
+	if code != 1 || !strings.HasSuffix(out.String(), ": \nInterrupted\n") {
+		t.Errorf("exit code %d: %q", code, &out)
 	}
 }
