@@ -42,3 +42,23 @@ Check these first. They were deleted earlier, so only older snapshots have them:
 	s.ok("delete secret/data/t/retired")
 	s.exits(2, "kv get -field=v secret/t/retired")
 }
+
+func TestRecoverWarnsIfOnlyOlderSnapshotsAreUsed(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("kv put secret/t/changed v=1")
+	s.ok("kv put secret/t/retired v=1")
+	s.ok(snapshot + "backup")
+	s.ok("kv put secret/t/changed v=2")
+	s.ok("kv metadata delete secret/t/retired")
+	s.ok(snapshot + "backup")
+
+	vault := s.command("")
+	term := terminal.Open(t, s.dir, nil, vault.Env...)
+	for _, flag := range []string{"", "-overwrite"} {
+		out, err := term.Type(t.Context(), vault.Path+" recover -recursive -dry-run "+flag+" secret/t")
+		if err != nil || !strings.Contains(out, "only older snapshots have them:\n    secret/data/t/retired\nTo leave") {
+			t.Errorf("with %q: %v\n%s", flag, err, out)
+		}
+	}
+}

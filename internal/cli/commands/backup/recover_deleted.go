@@ -30,8 +30,7 @@ func (s snapshotSearch) warnOfDeleted(lines []recoveredPath, counts map[string]i
 // deletedEarlier lists the paths that a newer snapshot already lacked. They are the least likely to be part of the accident.
 func (s snapshotSearch) deletedEarlier(lines []recoveredPath) (text []string) {
 	for _, line := range lines {
-		isRecovered := line.Outcome == "created" || line.Outcome == "updated"
-		if isRecovered && line.isFromOlder {
+		if line.wasDeletedEarlier {
 			text = append(text, "    "+s.call.ErrName(line.Path))
 		}
 	}

@@ -27,7 +27,7 @@ type recoveredPath struct {
 	Warnings []string `json:"warnings,omitempty"`
 	Snapshot string   `json:"snapshot,omitempty"` // its URL, if a search chose it
 
-	isFromOlder bool // a newer snapshot had other paths to recover, but not this one
+	wasDeletedEarlier bool // it was recovered, and a newer snapshot already lacked it
 }
 
 func (p *recoveredPath) text(format cli.NameFormat) string {
@@ -80,7 +80,7 @@ func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string
 	}
 
 	for i, name := range names {
-		line := recoveredPath{Path: s.target.Child(name).APIPath("data"), Snapshot: snapshotURL, isFromOlder: s.isAtOlder}
+		line := recoveredPath{Path: s.target.Child(name).APIPath("data"), Snapshot: snapshotURL}
 		if s.report.isSettled(line.Path) {
 			continue
 		}
@@ -90,6 +90,10 @@ func (s snapshotSearch) recoverUnsettled(ctx context.Context, snapshotURL string
 		if err := line.record(secret, err); err != nil {
 			return cli.APIError("Error recovering "+line.Path+". Run the command again to continue", err)
 		}
+
+		wasUndeleted := line.Outcome == "updated" && !s.options.overwrite // -overwrite also updates live values
+		wasDeleted := line.Outcome == "created" || wasUndeleted
+		line.wasDeletedEarlier = wasDeleted && s.isAtOlder
 		s.report.add(s.call, line)
 	}
 	return nil

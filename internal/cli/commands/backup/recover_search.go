@@ -35,7 +35,7 @@ type snapshotSearch struct {
 	root           *api.Client // in the root namespace, which has the schedules
 	source, target cli.KVPath
 	report         folderReport // empty without -recursive
-	isAtOlder      bool         // set by recoverOlder
+	isAtOlder      bool         // a newer snapshot was already searched
 }
 
 func (o *recoverOptions) newSearch(c *cli.Call, client *api.Client, source, target cli.KVPath) snapshotSearch {
@@ -58,6 +58,7 @@ func (s snapshotSearch) searchAndRecover(ctx context.Context) error {
 	}
 
 	for i, snapshot := range snapshots {
+		s.isAtOlder = i > 0 && snapshot.Own // the others come last, whatever their age
 		plan, err := s.planAndApply(ctx, snapshot, snapshotSearch.recoverFrom)
 		if err != nil {
 			return s.finishReport(err)
