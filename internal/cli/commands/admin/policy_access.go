@@ -118,6 +118,8 @@ rule that grants the access. PATH is an API path, or the path of a secret as you
     $ {cmd} secret/app
     $ {cmd} -capability=update sys/policies/acl/admin
 
+Your token needs "read" and "sudo" on sys/access/who.
+
 On a terminal, a user of userpass, LDAP or GitHub is shown as a person. A role of AppRole or Kubernetes is shown as
 an application, if you may see its auth method. Other roles may serve both. A pipe gets "role" for all of them.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
@@ -147,7 +149,9 @@ The output also points out common mistakes. The command checks your own token, u
 token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
-    $ {cmd} -role=my-role -capability=list secret/team`,
+    $ {cmd} -role=my-role -capability=list secret/team
+
+To check a role or another token, your token needs "update" and "sudo" on sys/access/explain.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var q accessQuery
 			q.registerFlags(f)

@@ -63,3 +63,14 @@ Limits of this report:
 		},
 	})
 }
+
+func TestReportHelpNamesItsCapabilities(t *testing.T) {
+	for command, want := range map[string]string{
+		"who":     `"read" and "sudo" on sys/access/who`,
+		"explain": `"update" and "sudo" on sys/access/explain`,
+	} {
+		if got := clitest.NewTerminal(t, nil).Run("policy", command, "-h"); !strings.Contains(got.Stdout+got.Stderr, want) {
+			t.Errorf("%s: %+v", command, got)
+		}
+	}
+}
