@@ -40,6 +40,9 @@ func complete(ctx context.Context, sys IO, root *Command, text string, shellArgs
 	}
 
 	result := root.completeWord(ctx, sys, line.words[1:], line.last)
+	if result.files && isBash(shellArgs) {
+		result = completeAtFile(line.last)
+	}
 	result.candidates = slices.DeleteFunc(result.candidates, func(c candidate) bool {
 		// No quoting keeps a tab or a newline intact in every shell.
 		hasControl := strings.ContainsAny(c.word, "\t\n") || strings.ContainsFunc(c.word, IsInvisible)

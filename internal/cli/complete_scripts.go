@@ -37,12 +37,18 @@ func completionScripts() map[string]string {
 	return map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion}
 }
 
-// bashCompletion falls back to file names, and adds no space after a folder, which "complete -C" cannot do.
+// bashCompletion lists files where one may stand, and adds no space after a folder. "complete -C" can do neither.
+// Unlike zsh and fish, bash also asks for the target of a redirection.
 const bashCompletion = `__complete_%[1]s() {
-    mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} %[2]s "$@")
-    [[ ${COMPREPLY-} != */ ]] || compopt -o nospace
+    mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} ` + envDescribe + `=1 %[2]s "$@")
+    if [[ ${COMPREPLY-} == $'\tfiles' || ${3-} == *[\<\>] ]]; then
+        COMPREPLY=()
+        compopt -o default
+    elif [[ ${COMPREPLY-} == */ ]]; then
+        compopt -o nospace
+    fi
 }
-complete -o default -F __complete_%[1]s %[1]s`
+complete -F __complete_%[1]s %[1]s`
 
 // zshCompletion runs the binary as it was typed, which need not be in PATH.
 // Only our own words have descriptions, so names from the server never reach _describe, which interprets colons.

@@ -3,12 +3,13 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 )
 
 // envDescribe is set by the scripts that read "WORD<tab>DESCRIPTION", or the single line "<tab>files".
-// The scripts of earlier releases read only words.
+// bash never gets a description. The scripts of earlier releases read only words.
 const envDescribe = "STRONGROOM_COMP_DESCRIBE"
 
 // A shellLine is the command line up to the cursor, without its quoting.
@@ -71,20 +72,51 @@ func printCompletion(sys IO, line shellLine, shellArgs []string, result completi
 
 	for _, c := range result.candidates {
 		switch {
+		case isBash(shellArgs):
+			if text, ok := bashReplacement(line, shellArgs[1], c.word); ok {
+				fmt.Fprintln(sys.Stdout, text)
+			}
 		case describes && c.description != "":
 			fmt.Fprintln(sys.Stdout, c.word+"\t"+c.description)
 		case describes:
 			fmt.Fprintln(sys.Stdout, c.word)
-		case len(shellArgs) == 3: // bash passes the command, the part of the word that it replaces, and the previous word
-			if text, ok := bashReplacement(line, shellArgs[1], c.word); ok {
-				fmt.Fprintln(sys.Stdout, text)
-			}
 		case sys.Env("COMP_POINT") != "": // zsh's bashcompinit splits at every space, and then removes the quoting
 			fmt.Fprintln(sys.Stdout, strings.ReplaceAll(escapeWithin(0, c.word), `\ `, `$'\x20'`))
 		default:
 			fmt.Fprintln(sys.Stdout, c.word)
 		}
 	}
+}
+
+// isBash recognizes bash by its arguments: the command, the part of the word that it replaces, and the previous word.
+func isBash(shellArgs []string) bool { return len(shellArgs) == 3 }
+
+// completeAtFile lists the files for "@file" or "key=@file", which bash cannot do. It leaves other words to the shell.
+func completeAtFile(word string) (result completion) {
+	path, hasAt := strings.CutPrefix(word, "@")
+	if !hasAt {
+		_, path, hasAt = strings.Cut(word, "=@")
+	}
+	if !hasAt {
+		return completion{files: true}
+	}
+
+	directory := folderOf(path)
+	typedName := strings.TrimPrefix(path, directory)
+	entries, _ := os.ReadDir(cmp.Or(directory, "."))
+	for _, entry := range entries {
+		name := entry.Name()
+		isHidden := typedName == "" && strings.HasPrefix(name, ".")
+		if isHidden || !strings.HasPrefix(name, typedName) {
+			continue
+		}
+
+		if info, err := os.Stat(directory + name); err == nil && info.IsDir() { // follows a link
+			name += "/"
+		}
+		result.candidates = append(result.candidates, candidate{word: strings.TrimSuffix(word, typedName) + name})
+	}
+	return result
 }
 
 // bashReplacement continues typed, so that the last word becomes word. bash inserts the result without quoting it.

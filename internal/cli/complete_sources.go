@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"flag"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -135,7 +136,7 @@ func KVPaths(ctx context.Context, c *Call, typed string) []string {
 	if err != nil {
 		return nil
 	}
-	return Prefixed(folder, listKeys(ctx, client, target.APIPath("metadata")))
+	return Prefixed(folder, listKeys(ctx, client, target.APIPath("metadata"), target.APIPath("data")))
 }
 
 // apiPaths is the Source of paths as the API has them.
@@ -160,8 +161,12 @@ func mountsBelow(mounts []string, folder string) []string {
 	return slices.DeleteFunc(mounts, func(mount string) bool { return mount == folder || !strings.HasPrefix(mount, folder) })
 }
 
-func listKeys(ctx context.Context, client *api.Client, path string) []string {
+// listKeys lists path. If that is denied, it returns what the token's policies name below path, or below its aliases.
+func listKeys(ctx context.Context, client *api.Client, path string, aliases ...string) []string {
 	response, err := client.Logical().ListWithContext(ctx, path)
+	if IsStatus(err, http.StatusForbidden) {
+		return keysInPolicies(ctx, client, append(aliases, path))
+	}
 	if err != nil || response == nil {
 		return nil
 	}

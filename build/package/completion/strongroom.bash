@@ -1,3 +1,3 @@
-# Completion for bash. The binary prints the completions.
-complete -C strongroom strongroom
-complete -C vault vault
+# Completion for bash. The binary prints the script.
+source <(strongroom completion bash)
+complete -F __complete_strongroom vault

@@ -48,6 +48,7 @@ func TestCompletionInShells(t *testing.T) {
 		describes          bool
 	}{
 		{"bash", bash, "source <(vault completion bash)", false},
+		{"bash packaged", bash, "source " + packaged + "/strongroom.bash", false},
 		{"bash installed", bash, "touch .bashrc; vault -autocomplete-install; source .bashrc", false},
 		{"zsh installed", zsh, "touch .zshrc; vault -autocomplete-install; source .zshrc", true},
 		{"zsh packaged", zsh, "fpath=(" + packaged + " $fpath)\n" + compinit, true},
@@ -73,6 +74,22 @@ func TestCompletionInShells(t *testing.T) {
 				t.Error("the shell ran a secret's name")
 			}
 
+			sh.expectOutput("vault run -namespace=team -env=NAME=kv/dir/d\t -- printenv NAME", "d:e\n")
+			sh.expectOutput("vault run -namespace=team -env=kv/dir/a\t -- printenv v", "a b\n")
+
+			if c.shell == bash {
+				sh.expectOutput("mkdir data; touch 'data/my file'", "")
+				const put = "vault kv put -namespace=team kv/a "
+				sh.expectScreen(put+"@data/m\t", `kv/a @data/my\ file`)
+				sh.expectScreen(put+"key=@data/m\t", `key=@data/my\ file`)
+				sh.expectScreen(put+"other=@da\t", `other=@data/`)
+				sh.expectScreen(get+"kv/a -field=set\tEND", "-field=setEND")
+			}
+			if c.name == "bash" || c.name == "bash packaged" {
+				sh.expectScreen("vault status -ca-cert=set\t", "-ca-cert=setup")
+				sh.expectScreen("vault policy write p ~/set\t", "~/setup")
+				sh.expectScreen("vault kv get kv/a >set\t", ">setup")
+			}
 			if c.describes {
 				sh.expectScreen("vault kv p\t", "Store a secret")
 				sh.expectScreen("vault kv put kv/a -c\t", "Write only if the secret's current version is this number")
@@ -80,6 +97,39 @@ func TestCompletionInShells(t *testing.T) {
 				sh.expectScreen("vault kv put kv/a b=@set\t", "b=@setup")
 			}
 		})
+	}
+}
+
+func TestCompletionFollowsTheTokensPolicies(t *testing.T) {
+	t.Parallel()
+	m := newDevTeam(t)
+	m.put("team/app", map[string]any{"A": "1"})
+	m.put("foreign/app", map[string]any{"A": "1"})
+	m.write("sys/policies/acl/developer", map[string]any{"policy": `
+path "secret/data/team/*" { capabilities = ["read"] }
+path "secret/metadata/team/*" { capabilities = ["list"] }
+path "secret/metadata/team" { capabilities = ["list"] }
+path "secret/+/shared/db" { capabilities = ["read"] }
+path "secret/data/prefix-*" { capabilities = ["read"] }
+path "secret/data/+/common" { capabilities = ["read"] }
+path "secret/data/denied/*" { capabilities = ["deny"] }
+path "old/mine/*" { capabilities = ["read"] }`})
+
+	developer := m.asDeveloper()
+	for line, want := range map[string]string{
+		"kv get secret/":         "secret/shared/\nsecret/team/\n",
+		"kv get secret/te":       "secret/team/\n",
+		"kv get secret/team/":    "secret/team/app\n",
+		"kv get secret/shared/":  "secret/shared/common\nsecret/shared/db\n",
+		"kv get -mount=secret t": "team/\n",
+		"kv get old/":            "old/mine/\n",
+		"read secret/data/t":     "secret/data/team/\n",
+		"run -env=NAME=secret/t": "-env=NAME=secret/team/\n",
+		"run -env secret/team/":  "secret/team/app\n",
+	} {
+		if got, _, _ := m.shell(t, developer+"COMP_LINE='vault "+line+"' vault"); got != want {
+			t.Errorf("%q offers %q, want %q", line, got, want)
+		}
 	}
 }
 

@@ -66,6 +66,7 @@ after it exits. Output that could be the start of a secret waits for the next by
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var envFlags, envFiles cli.Values
 			f.Var(&envFlags, "env", "Environment variable to set from a field of a secret, as `NAME=PATH#FIELD`. May be repeated.")
+			cli.OfferFrom(f, "env", envPaths)
 			declareEnvFileFlags(f, &envFiles)
 			masked := f.Bool("mask", false, "Replace secrets in the program's stdout and stderr.")
 			watches := f.Bool("watch", false, "Restart the program when a secret changes.")

@@ -35,11 +35,23 @@ func (r *runner) variables() map[string]string {
 // variableName matches the environment variable names that every shell and program accepts.
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-func (r *runner) addVariables(ctx context.Context, text string) error {
+// cutName splits the value of -env. The name is optional.
+func cutName(text string) (name, source string) {
 	name, source, hasName := strings.Cut(text, "=")
 	if !hasName || !variableName.MatchString(name) {
-		name, source = "", text
+		return "", text
 	}
+	return name, source
+}
+
+// envPaths completes the path in the value of -env.
+func envPaths(ctx context.Context, c *cli.Call, typed string) []string {
+	_, source := cutName(typed)
+	return cli.Prefixed(strings.TrimSuffix(typed, source), cli.KVPaths(ctx, c, source))
+}
+
+func (r *runner) addVariables(ctx context.Context, text string) error {
+	name, source := cutName(text)
 	path, field, hasField := strings.Cut(source, "#")
 	path = cli.CleanPath(r.ResolveSecretPath(ctx, path))
 	hasEmptyField := hasField && field == ""
