@@ -3,7 +3,6 @@ package login
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -137,7 +136,7 @@ func (l *login) remember(c *cli.Call) {
 		}
 		this.Arguments[name] = value
 	}
-	if last, _ := c.ContextDir().RecallLogin(s.Name, s.Saved); reflect.DeepEqual(last, this) {
+	if last, _ := c.ContextDir().RecallLogin(s.Name, s.Saved); cli.SameJSON(last, this) {
 		return
 	}
 
