@@ -102,8 +102,7 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 // parseLateFlag refuses to change the server from among a command's data, which a script may take from a file.
 func (c *Command) parseLateFlag(flags *flag.FlagSet, words flagWords) error {
 	f := lookupFlag(flags, words[0])
-	selectsServer := f != nil && slices.Contains([]string{"address", "agent-address", "context"}, f.Name)
-	if takesData := c.Max < 0; !takesData || !selectsServer {
+	if takesData := c.Max < 0; !takesData || f == nil || !selectsServer(f.Name) {
 		return spelling.ParseFlags(flags, words)
 	}
 
@@ -115,6 +114,12 @@ func (c *Command) parseLateFlag(flags *flag.FlagSet, words flagWords) error {
 		return Usagef(`Put -%s before the first argument. If it is an argument, put "--" before it`, f.Name)
 	}
 	return nil
+}
+
+// selectsServer reports whether a flag decides who receives the token.
+func selectsServer(name string) bool {
+	isNamespace := name == "namespace" || name == "ns"
+	return name == "context" || (slices.Contains(serverFlags(), name) && !isNamespace)
 }
 
 // LateFormat returns the format if arg is -format= with a valid one.

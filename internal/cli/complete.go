@@ -40,6 +40,9 @@ func complete(ctx context.Context, sys IO, root *Command, text string, shellArgs
 	}
 
 	result := root.completeWord(ctx, sys, line.words[1:], line.last)
+	if len(result.candidates) == 0 && endsInFilePath(line.last) {
+		result.files = true
+	}
 	if result.files && isBash(shellArgs) {
 		result = completeAtFile(line.last)
 	}
@@ -50,6 +53,12 @@ func complete(ctx context.Context, sys IO, root *Command, text string, shellArgs
 	})
 	printCompletion(sys, line, shellArgs, result)
 	return ExitOK
+}
+
+// endsInFilePath reports whether a word, or its value after "=", can only be the path of a file.
+func endsInFilePath(word string) bool {
+	value := word[strings.LastIndex(word, "=")+1:]
+	return slices.ContainsFunc([]string{"./", "../", "/", "~/"}, func(prefix string) bool { return strings.HasPrefix(value, prefix) })
 }
 
 // completeWord returns the candidates for last, which follows words. They need not start with it.

@@ -92,7 +92,7 @@ const optionsIntro = `
 Every command that sends a request takes these options.
 
 Options may come before or after a command's arguments. After "--", everything is an argument.
-If a command takes key=value data, -address, -agent-address and -context must come first.
+If a command takes key=value data, -context, the addresses and the TLS options must come first.
 "{program} run" and "{program} ssh" pass their arguments to another program, so their options must come first.`
 
 func optionsHelp(program string) string {

@@ -43,6 +43,6 @@ func dialectAdvice(content []byte) string {
 		choices = append(choices, choice)
 	}
 
-	return "The values were taken as written, and this command uses them. " +
+	return "This command uses the values as it read them, without a dialect. " +
 		"If one is wrong, repeat the command with the dialect that the file is written for: " + strings.Join(choices, ", ") + "."
 }

@@ -32,10 +32,10 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 		}
 	}
 
-	namespace := c.Env(api.EnvVaultNamespace)
-	isExported := namespace == c.Options.Namespace && !c.Given("namespace", "ns")
-	if namespace != "" && isExported {
-		words = append(words, "-namespace="+ShellWord(namespace)) // the variable may be set for only this command
+	// The variable may be set for only this command. If it is empty, it still overrides a context's namespace.
+	namespace, isSet := c.LookupEnv(api.EnvVaultNamespace)
+	if isSet && namespace == c.Options.Namespace && !c.Given("namespace", "ns") {
+		words = append(words, "-namespace="+ShellWord(namespace))
 	}
 
 	if strings.HasPrefix(path, "-") {

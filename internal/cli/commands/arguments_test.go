@@ -55,7 +55,7 @@ func TestServerFlagsAfterArguments(t *testing.T) {
 	for _, command := range []string{"kv put secret/x a=1", "write old/x a=1"} {
 		exported, named := serveSecret(t), serveSecret(t)
 		term := clitest.NewTerminal(t, exported)
-		for _, flag := range []string{" -address=" + named.URL, " --agent-address " + named.URL, " -context=none"} {
+		for _, flag := range []string{" -address=" + named.URL, " --agent-address " + named.URL, " -context=none", " --tls-skip-verify=true"} {
 			got := term.Run(strings.Fields(command + flag)...)
 			if sent := len(exported.Lines()) + len(named.Lines()); got.Code != 1 || sent > 0 {
 				t.Fatalf("%s%s: %+v, after %d requests", command, flag, got, sent)

@@ -31,7 +31,7 @@ var (
 
 	connectionKey = lazyregexp.New(`(?i)^(?:\w+:)?(?:server|host(?:name|addr)?|port|data ?source|database|dbname|initial catalog|` +
 		`driver|dsn|provider|uid|user(?:[ _]?(?:id|name))?|password|pwd|sslmode|encrypt|trusted_connection|integrated security|` +
-		`account(?:name|key)|sharedaccess\w+|accesskey|instrumentationkey|defaultendpointsprotocol|[a-z]*endpoint|serviceuri|url|` +
+		`account(?:name|key)?|sharedaccess\w+|accesskey|instrumentationkey|defaultendpointsprotocol|[a-z]*endpoint|serviceuri|url|` +
 		`authtype|(?:client|tenant)_?(?:id|secret)|bootstrap\.servers|(?:sasl|security)\.[a-z.]+)$`)
 
 	// Azure's connection strings start with a URL, as in Endpoint=sb://host/;SharedAccessKey=x.
@@ -110,8 +110,11 @@ func lineEvidence(entry Entry) Evidence {
 	})
 	isPadding := afterKey == "" || startsWithAny(afterKey, "=,; ")
 
+	// Connection strings in upper case are ODBC's, which use semicolons.
+	isVariableName := name == strings.ToUpper(name) && !hasSemicolon
+
 	switch {
-	case hasKnownKey && startsWithKnownKey:
+	case hasKnownKey && startsWithKnownKey && !isVariableName:
 		return StrongEvidence
 	case hasKnownKey:
 		return WeakEvidence

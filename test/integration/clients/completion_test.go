@@ -89,6 +89,8 @@ func TestCompletionInShells(t *testing.T) {
 				sh.expectScreen("vault status -ca-cert=set\t", "-ca-cert=setup")
 				sh.expectScreen("vault policy write p ~/set\t", "~/setup")
 				sh.expectScreen("vault kv get kv/a >set\t", ">setup")
+				sh.expectScreen("vault audit enable file file_path=./set\t", "file_path=./setup")
+				sh.expectScreen("vault kv put kv/a b=$(cat set\t", "$(cat setup")
 			}
 			if c.describes {
 				sh.expectScreen("vault kv p\t", "Store a secret")

@@ -134,6 +134,7 @@ func (k *kvCopy) checkConflicts(ctx context.Context, tree cli.KVTree) error {
 
 func (k *kvCopy) transferAll(ctx context.Context, tree cli.KVTree) error {
 	report := newCopyReport(k)
+	report.hasUnlisted = len(tree.Unlisted) > 0
 	var lastErr error
 	transfer := func(name string) (copyResult, error) { return k.transfer(ctx, name, k.dryRun) }
 	stopped := forEachPath(ctx, tree.Names, transfer, func(result copyResult, err error) {

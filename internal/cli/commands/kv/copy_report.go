@@ -50,6 +50,8 @@ type copyReport struct {
 	run     *kvCopy
 	results []copyResult
 	counts  map[copyOutcome]int
+
+	hasUnlisted bool // some sources are not among the results
 }
 
 func newCopyReport(run *kvCopy) *copyReport {
@@ -115,32 +117,30 @@ func (r *copyReport) summary() string {
 
 // movedAll is false while a source may be the only copy of its data.
 func (r *copyReport) movedAll() bool {
-	return r.counts[copyMoved] > 0 && r.counts[copyMoved]+r.counts[copySkipped] == len(r.results)
+	isComplete := !r.hasUnlisted && r.counts[copyMoved]+r.counts[copySkipped] == len(r.results)
+	return isComplete && r.counts[copyMoved] > 0
 }
 
-// cleanUpAdvice is for a log. A terminal gets the whole command from printCleanUp.
+// cleanUpAdvice has no path. For a single secret, the command asks nothing, and a paste could reach another server.
 func (r *copyReport) cleanUpAdvice() string {
 	c := r.run.call
 	switch {
-	case !r.movedAll() || c.ErrIsTerminal:
+	case !r.movedAll():
 		return ""
-	case r.run.recursive:
-		return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete -recursive".`
+	case !r.run.recursive:
+		return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete".`
+	case c.ErrIsTerminal: // see printCleanUp
+		return ""
 	}
-	return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete".`
+	return ` To destroy it, run "` + c.Words[0] + ` kv metadata delete -recursive".`
 }
 
+// printCleanUp gives a person the whole command for a folder. Its question names the server.
 func (r *copyReport) printCleanUp() {
-	c, source := r.run.call, r.run.source
-	leftSources := source.V2 && r.movedAll() && !r.run.dryRun
-	if !leftSources || !c.ErrIsTerminal || !c.IsTable() {
-		return
-	}
-
-	if r.run.recursive {
-		adviseErasing(c, source)
-	} else {
-		c.NoteNextCommand("To erase it permanently, run:", "kv metadata delete", source.Name())
+	c := r.run.call
+	leftFolder := r.run.recursive && r.run.source.V2 && r.movedAll() && !r.run.dryRun
+	if leftFolder && c.ErrIsTerminal && c.IsTable() {
+		adviseErasing(c, r.run.source)
 	}
 }
 

@@ -71,7 +71,7 @@ func (d *folderDeletion) run(ctx context.Context, c *cli.Call, client *api.Clien
 			return err
 		}
 	}
-	return errors.Join(d.deleteAll(ctx, plan), incomplete)
+	return errors.Join(d.deleteAll(ctx, plan, len(tree.Unlisted) > 0), incomplete)
 }
 
 // resolve refuses the paths that an unset variable would produce.
@@ -208,7 +208,7 @@ func (p plannedDeletion) remark() string {
 	return ""
 }
 
-func (d *folderDeletion) deleteAll(ctx context.Context, plan []plannedDeletion) error {
+func (d *folderDeletion) deleteAll(ctx context.Context, plan []plannedDeletion, hasUnlisted bool) error {
 	names := make([]string, len(plan))
 	byName := map[string]plannedDeletion{}
 	for i, secret := range plan {
@@ -216,7 +216,7 @@ func (d *folderDeletion) deleteAll(ctx context.Context, plan []plannedDeletion) 
 		byName[names[i]] = secret
 	}
 
-	report := &deletionReport{run: d, results: []deletionResult{}}
+	report := &deletionReport{run: d, results: []deletionResult{}, hasUnlisted: hasUnlisted}
 	remove := func(name string) (deletionResult, error) { return d.deleteOne(ctx, byName[name]) }
 	stopped := forEachPath(ctx, names, remove, func(result deletionResult, _ error) {
 		report.add(result)

@@ -32,6 +32,8 @@ type deletionResult struct {
 type deletionReport struct {
 	run     *folderDeletion
 	results []deletionResult
+
+	hasUnlisted bool
 }
 
 // add prints a result at once, so that even a killed process leaves a record.
@@ -105,7 +107,7 @@ func (r *deletionReport) printNextSteps() {
 	}
 
 	c.Note(`The secrets are still listed, and their earlier versions are still readable. "` + c.Words[0] + ` kv undelete" restores one.`)
-	if r.count(deletionDone)+r.count(deletionSkipped) == len(r.results) {
+	if !r.hasUnlisted && r.count(deletionDone)+r.count(deletionSkipped) == len(r.results) {
 		adviseErasing(c, r.run.folder)
 	}
 }

@@ -150,7 +150,9 @@ func testWriteSummary(t *treeTest) {
 	t.lacks(t.typing("").kv("patch v2/app B=2", 0, "version 5: no changes."), "undo")
 	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete -versions=1 'v2/a;b'")
 	t.typing("").kv("put v2/url postgres://u:s3cret-value@db/x?sslmode=require", 0, "added postgres://***@db/x?sslmode")
-	t.typing("").kv("put v2/encoded c2VjcmV0MTI= emptyValue=", 0, "added c2V*** and emptyValue")
+	t.typing("").kv("put v2/encoded c2VjcmV0MTI= AdminEmails=", 0, "added AdminEmails and c2V***")
+	t.put(`{"ssh://ann@h":"1","ssh://bob@h":"1"}`, "v2/hosts")
+	t.typing("").kv("put v2/hosts ssh://ann@h=1", 0, "version 2: removed ssh://***@h.")
 	t.typing("").kv("put v2/url A=1 -cas=0", 2, "v2/url is at version 1, and -cas is 0")
 	t.typing("").kv("put v2/url/ A=1", 0, "nothing below it")
 
@@ -233,6 +235,11 @@ func testAdviceAfterMove(t *treeTest) {
 
 	t.token = "root"
 	t.typing("").kv("mv -recursive v2/from/ v2/to/", 0, "\n    vault kv metadata delete -recursive v2/from/\n")
+	t.lacks(t.typing("").kv("mv v2/to/a v2/single", 0), "metadata delete v2/to/a")
+
+	t.put(someData, "v2/part/a", "v2/part/hidden/b")
+	t.login("v2/* create read update delete list", "v2/metadata/part/hidden* deny")
+	t.lacks(t.typing("").kv("mv -recursive v2/part/ v2/rest/", 2, "1 moved"), "metadata delete")
 }
 
 func testHistory(t *treeTest) {

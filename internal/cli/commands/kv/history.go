@@ -158,7 +158,7 @@ func (h *kvHistory) readEntry(ctx context.Context, number int64) (entry historyE
 	}
 
 	entry.Created = entry.keys.created
-	entry.Keys = cli.SortedKeys(entry.keys.digests)
+	entry.Keys = entry.keys.shownKeys()
 	switch {
 	case entry.keys.destroyed:
 		entry.State = versionDestroyed

@@ -20,8 +20,20 @@ type versionKeys struct {
 	number    int64
 	created   time.Time
 	destroyed bool
-	digests   map[string][sha256.Size]byte // by shownKey; nil if the version is deleted or destroyed
-	hasValues bool                         // false if the token may read only the names of the keys
+	digests   map[string]keyDigest // nil if the version is deleted or destroyed
+	hasValues bool                 // false if the token may read only the names of the keys
+}
+
+type keyDigest struct {
+	shown string            // the key, as it may be printed
+	sum   [sha256.Size]byte // of the value
+}
+
+func (v versionKeys) shownKeys() (keys []string) {
+	for _, key := range cli.SortedKeys(v.digests) {
+		keys = append(keys, v.digests[key].shown)
+	}
+	return keys
 }
 
 // readKeys reads a version, where 0 is the current one. If the token may not read the data, it tries the names of the keys.
@@ -72,15 +84,15 @@ func (k *kvClient) readKeys(ctx context.Context, path cli.KVPath, number int64) 
 }
 
 // digestsOf lets a long history be compared in little memory.
-func digestsOf(data map[string]any) map[string][sha256.Size]byte {
+func digestsOf(data map[string]any) map[string]keyDigest {
 	if data == nil {
 		return nil
 	}
 
-	digests := map[string][sha256.Size]byte{}
+	digests := map[string]keyDigest{}
 	for key, value := range data {
-		encoded, _ := json.Marshal([]any{key, value}) // it was decoded from JSON
-		digests[shownKey(key, value)] = sha256.Sum256(encoded)
+		encoded, _ := json.Marshal(value) // it was decoded from JSON
+		digests[key] = keyDigest{shownKey(key, value), sha256.Sum256(encoded)}
 	}
 	return digests
 }
@@ -103,11 +115,11 @@ func changesBetween(before, after versionKeys) keyChanges {
 		current, isThere := after.digests[key]
 		switch {
 		case !wasThere:
-			changes.Added = append(changes.Added, key)
+			changes.Added = append(changes.Added, current.shown)
 		case !isThere:
-			changes.Removed = append(changes.Removed, key)
-		case changes.ValuesCompared && old != current:
-			changes.Changed = append(changes.Changed, key)
+			changes.Removed = append(changes.Removed, old.shown)
+		case changes.ValuesCompared && old.sum != current.sum:
+			changes.Changed = append(changes.Changed, old.shown)
 		}
 	}
 	return changes
@@ -155,7 +167,9 @@ func isBase64(text string) bool {
 	if _, err := base64.StdEncoding.Strict().DecodeString(text); err != nil || strings.Index(text, "=") < minLength {
 		return false
 	}
-	return text != strings.ToLower(text) && text != strings.ToUpper(text)
+
+	isMixedCase := text != strings.ToLower(text) && text != strings.ToUpper(text)
+	return isMixedCase && strings.ContainsAny(text, "0123456789+/")
 }
 
 // describeKeys names the first few keys, so that a summary fits on a line.

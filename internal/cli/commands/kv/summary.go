@@ -90,7 +90,7 @@ func (s *writeSummary) printVersion(ctx context.Context, number int64) {
 
 	heading := fmt.Sprintf("\n%s, version %d: ", s.target, number)
 	if number > 1 && !before.found {
-		s.call.Note(heading + fmt.Sprintf("has %s. Version %d is no longer kept.", describeKeys(cli.SortedKeys(after.digests)), number-1))
+		s.call.Note(heading + fmt.Sprintf("has %s. Version %d is no longer kept.", describeKeys(after.shownKeys()), number-1))
 		return
 	}
 
@@ -155,7 +155,7 @@ func (s *writeSummary) printDeleted(ctx context.Context) {
 	case !deleted.found:
 		s.call.Warn(describeMissing(s.call, s.target))
 	case !s.target.V2:
-		s.call.Note(fmt.Sprintf("%s had %s. KV version 1 keeps no old values.", s.target, describeKeys(cli.SortedKeys(deleted.digests))))
+		s.call.Note(fmt.Sprintf("%s had %s. KV version 1 keeps no old values.", s.target, describeKeys(deleted.shownKeys())))
 	case !deleted.destroyed:
 		s.printUndelete(ctx, deleted.number)
 	}
