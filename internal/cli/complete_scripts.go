@@ -38,10 +38,10 @@ func completionScripts() map[string]string {
 }
 
 // bashCompletion lists files where one may stand, and adds no space after a folder. "complete -C" can do neither.
-// Unlike zsh and fish, bash also asks for the target of a redirection, and inside "$(".
+// Unlike zsh and fish, bash also asks for the target of a redirection, and inside "$(" and "<(".
 const bashCompletion = `__complete_%[1]s() {
     mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} ` + envDescribe + `=1 %[2]s "$@")
-    if [[ ${COMPREPLY-} == $'\tfiles' || ${3-} == *[\<\>] || ${COMP_LINE:0:COMP_POINT} =~ \$\([^\)]*$ ]]; then
+    if [[ ${COMPREPLY-} == $'\tfiles' || ${3-} == *[\<\>] || (-z ${COMPREPLY-} && ${COMP_LINE:0:COMP_POINT} =~ [\$\<]\([^\)]*$) ]]; then
         COMPREPLY=()
         compopt -o default
     elif [[ ${COMPREPLY-} == */ ]]; then

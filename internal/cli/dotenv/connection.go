@@ -76,6 +76,8 @@ func joinContinuedLines(entries []Entry) (joined []Entry) {
 	return joined
 }
 
+func isUpperCase(text string) bool { return text == strings.ToUpper(text) }
+
 func limited(text string) string { return text[:min(len(text), maxConnectionString)] }
 
 func lineEvidence(entry Entry) Evidence {
@@ -110,8 +112,8 @@ func lineEvidence(entry Entry) Evidence {
 	})
 	isPadding := afterKey == "" || startsWithAny(afterKey, "=,; ")
 
-	// Connection strings in upper case are ODBC's, which use semicolons.
-	isVariableName := name == strings.ToUpper(name) && !hasSemicolon
+	// As in ENDPOINT=db:6379,password=x. A connection string spells all its keys in one style.
+	isVariableName := isUpperCase(name) && !isUpperCase(pairs[0][0]) && !strings.Contains(value, ";")
 
 	switch {
 	case hasKnownKey && startsWithKnownKey && !isVariableName:

@@ -19,6 +19,8 @@ func TestConnectionEvidence(t *testing.T) {
 			"DSN=shop;UID=ada;PWD=x",
 			"account=xy;user=a;password=x",
 			"host=db password=x",
+			"HOST=db USER=a PASSWORD=x",
+			"DRIVER={A,b=c};UID=a;PWD=x",
 			"host = db password = 'x y'",
 			"client_id=shop&client_secret=x",
 			"mysql:host=db;dbname=shop",

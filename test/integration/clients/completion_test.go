@@ -91,6 +91,7 @@ func TestCompletionInShells(t *testing.T) {
 				sh.expectScreen("vault kv get kv/a >set\t", ">setup")
 				sh.expectScreen("vault audit enable file file_path=./set\t", "file_path=./setup")
 				sh.expectScreen("vault kv put kv/a b=$(cat set\t", "$(cat setup")
+				sh.expectScreen("vault policy write p <(cat set\t", "<(cat setup")
 			}
 			if c.describes {
 				sh.expectScreen("vault kv p\t", "Store a secret")

@@ -151,6 +151,7 @@ func testWriteSummary(t *treeTest) {
 	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete -versions=1 'v2/a;b'")
 	t.typing("").kv("put v2/url postgres://u:s3cret-value@db/x?sslmode=require", 0, "added postgres://***@db/x?sslmode")
 	t.typing("").kv("put v2/encoded c2VjcmV0MTI= AdminEmails=", 0, "added AdminEmails and c2V***")
+	t.typing("").kv("patch v2/encoded WDJrTGRXUTlnaUZYSmRnYw==", 0, "added WDJ***")
 	t.put(`{"ssh://ann@h":"1","ssh://bob@h":"1"}`, "v2/hosts")
 	t.typing("").kv("put v2/hosts ssh://ann@h=1", 0, "version 2: removed ssh://***@h.")
 	t.typing("").kv("put v2/url A=1 -cas=0", 2, "v2/url is at version 1, and -cas is 0")

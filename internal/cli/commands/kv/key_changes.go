@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
 // versionKeys describes one version of a secret, without its values.
@@ -161,6 +162,9 @@ func shownKey(key string, value any) string {
 	return key
 }
 
+// emptyAssignment matches names such as AdminEmails= and ADMINEMAILS=.
+var emptyAssignment = lazyregexp.New(`^(?:(?:[A-Z]?[a-z]{2,})+|[A-Z]+)[0-9]*=$`)
+
 // isBase64 is false for what is more likely a name with an empty value.
 func isBase64(text string) bool {
 	const minLength = 10
@@ -168,8 +172,7 @@ func isBase64(text string) bool {
 		return false
 	}
 
-	isMixedCase := text != strings.ToLower(text) && text != strings.ToUpper(text)
-	return isMixedCase && strings.ContainsAny(text, "0123456789+/")
+	return !emptyAssignment().MatchString(text)
 }
 
 // describeKeys names the first few keys, so that a summary fits on a line.
