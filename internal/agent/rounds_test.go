@@ -81,6 +81,7 @@ func templateBlock(name, contents, command string) string {
 func TestCommandWaitsForReadsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
+			time.Sleep(time.Millisecond) // fake time passes only once both reads have started
 			if name == "key" {
 				time.Sleep(2 * time.Second)
 			}
