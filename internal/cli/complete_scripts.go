@@ -41,7 +41,10 @@ func completionScripts() map[string]string {
 // Unlike zsh and fish, bash also asks for the target of a redirection, and inside "$(" and "<(".
 const bashCompletion = `__complete_%[1]s() {
     mapfile -t COMPREPLY < <(COMP_LINE=${COMP_LINE:0:COMP_POINT} ` + envDescribe + `=1 %[2]s "$@")
-    if [[ ${COMPREPLY-} == $'\tfiles' || ${3-} == *[\<\>] || (-z ${COMPREPLY-} && ${COMP_LINE:0:COMP_POINT} =~ [\$\<]\([^\)]*$) ]]; then
+    local files=
+    [[ ${COMPREPLY-} == $'\tfiles' || ${3-} == *[\<\>] ]] && files=1
+    [[ -z ${COMPREPLY-} && ${COMP_LINE:0:COMP_POINT} =~ [\$\<]\([^\)]*$ ]] && files=1
+    if [[ $files ]]; then
         COMPREPLY=()
         compopt -o default
     elif [[ ${COMPREPLY-} == */ ]]; then

@@ -134,7 +134,7 @@ func bashReplacement(line shellLine, typed, word string) (string, bool) {
 
 const specialInDoubleQuotes = "$`\"\\"
 
-// escapeWithin escapes text for a place where quote is open. 0 is no quote.
+// escapeWithin escapes text for a place where quote is open. Outside quotes, quote is 0.
 func escapeWithin(quote rune, text string) string {
 	var b strings.Builder
 	for _, r := range text {

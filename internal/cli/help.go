@@ -29,14 +29,21 @@ func isHelp(arg string) bool {
 // group answers for a word that only holds commands: its help, on stdout if it was asked for.
 func (c *Command) group(sys IO, path string, args []string) int {
 	top := c.Name == ""
+	hasHelpCommand := top && slices.Contains(args, "help")
+	asksForHelp := hasHelpCommand || slices.ContainsFunc(args, isHelp)
+
 	code, out := ExitUsage, sys.Stderr
 	switch {
-	case slices.ContainsFunc(args, isHelp) || top && slices.Contains(args, "help"):
+	case asksForHelp:
 		code, out = ExitOK, sys.Stdout
 	case top:
 		code = ExitUnknown
 	}
-	if len(args) == 0 || args[0] == "help" || code == ExitOK && strings.HasPrefix(args[0], "-") {
+
+	namesNoCommand := len(args) == 0 || args[0] == "help"
+	startsWithFlag := len(args) > 0 && strings.HasPrefix(args[0], "-")
+	isGroupHelp := asksForHelp && startsWithFlag
+	if namesNoCommand || isGroupHelp {
 		fmt.Fprintln(out, c.groupHelp(path))
 	} else {
 		sys.Complain(c.unknownCommand(path, args))

@@ -17,7 +17,7 @@ import (
 // shortestTTL is in seconds. An increment of 0 would request the default TTL.
 const shortestTTL = 1
 
-// Issued is a lease as the server first returned it. The zero value is no lease.
+// Issued is a lease as the server first returned it. Its ID is empty if the secret has none.
 type Issued struct {
 	Path, ID  string
 	renewable bool

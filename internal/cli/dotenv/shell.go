@@ -31,7 +31,8 @@ func readShell(a assignment) (value, rest string, err error) {
 	for rest != "" && !startsWithAny(rest, shellWordEnd) {
 		startsPath := word.Len() == 0 || strings.HasSuffix(word.String(), ":")
 		expandsBraces := a.exported && startsWithAny(rest, "{}")
-		if expandsBraces || (startsPath && expandsToPath(rest)) {
+		expandsPath := startsPath && expandsToPath(rest)
+		if expandsBraces || expandsPath {
 			return "", "", errShellSyntax
 		}
 
