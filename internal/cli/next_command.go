@@ -16,6 +16,13 @@ func WithNextCommand(c *Call, err error, advice, command, path string, flags ...
 
 // NoteNextCommand writes advice, and a command for the user to run, to stderr.
 func (c *Call) NoteNextCommand(advice, command, path string, flags ...string) {
+	// Such a command may write, and VAULT_ADDR may have been set for only this one.
+	address := c.Env(api.EnvVaultAddress)
+	isExported := address == c.Options.Address && !c.Given("address")
+	if address != "" && isExported {
+		flags = append([]string{"-address=" + ShellWord(address)}, flags...)
+	}
+
 	c.printMessage(NoColour, advice+"\n    "+c.nextCommand(command, path, flags))
 }
 

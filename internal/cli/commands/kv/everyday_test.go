@@ -143,12 +143,12 @@ func testDeleteFolderWithFewRights(t *treeTest) {
 
 func testWriteSummary(t *treeTest) {
 	t.typing("").kv("put v2/app A=s3cret-value B=2 C=3 D=4", 0, "version 1: added 4 keys (A, B, C, D).",
-		"\n    vault kv delete -versions=1 v2/app\n")
-	t.typing("").kv("patch v2/app A=other", 0, "version 2: changed A.", "vault kv rollback -version=1 v2/app\n")
+		"\n    vault kv delete {address} -versions=1 v2/app\n")
+	t.typing("").kv("patch v2/app A=other", 0, "version 2: changed A.", "vault kv rollback {address} -version=1 v2/app\n")
 	t.typing("").kv("put v2/app A=other NEW=s3cret-value", 0, "version 3: added NEW, removed 3 keys (B, C, D).", "replaces all keys")
 	t.typing("").kv("rollback -version=2 v2/app", 0, "version 4: added 3 keys (B, C, D), removed NEW.", "-version=3")
 	t.lacks(t.typing("").kv("patch v2/app B=2", 0, "version 5: no changes."), "undo")
-	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete -versions=1 'v2/a;b'")
+	t.typing("").kv("put v2/a;b \x1b[2J=1", 0, `added "\x1b[2J"`, "kv delete {address} -versions=1 'v2/a;b'")
 	t.typing("").kv("put v2/url postgres://u:s3cret-value@db/x?sslmode=require", 0, "added postgres://***@db/x?sslmode")
 	t.typing("").kv("put v2/encoded c2VjcmV0MTI= AdminEmails=", 0, "added AdminEmails and c2V***")
 	t.typing("").kv("patch v2/encoded WDJrTGRXUTlnaUZYSmRnYw==", 0, "added WDJ***")
@@ -181,8 +181,8 @@ func testWriteSummary(t *treeTest) {
 
 func testDeleteSummary(t *treeTest) {
 	t.put(someData, "v2/app", "v2/app", "v1/app")
-	t.typing("").kv("delete v2/app", 0, "Version 2 of v2/app is deleted", "vault kv undelete -versions=2 v2/app")
-	t.typing("").kv("put v2/app A=1", 0, "version 3: added A.", "vault kv delete -versions=3 v2/app")
+	t.typing("").kv("delete v2/app", 0, "Version 2 of v2/app is deleted", "vault kv undelete {address} -versions=2 v2/app")
+	t.typing("").kv("put v2/app A=1", 0, "version 3: added A.", "vault kv delete {address} -versions=3 v2/app")
 	t.typing("").kv("undelete -versions=2,7 v2/app", 0, "Version 2 of v2/app is readable", "has no version 7")
 	t.typing("").kv("destroy -versions=1 v2/app", 0, "Version 1 of v2/app is destroyed")
 	t.typing("").kv("delete v1/app", 0, "v1/app had password")
@@ -218,7 +218,7 @@ func testAPIPathIsQuestioned(t *treeTest) {
 // testOrdinaryPolicy has the two rules that people write by hand.
 func testOrdinaryPolicy(t *treeTest) {
 	t.login("v2/data/team/* create read update delete", "v2/metadata/team/* list read delete", "sys/capabilities-self update")
-	t.typing("").kv("put v2/team/app A=1", 0, "vault kv delete v2/team/app\n")
+	t.typing("").kv("put v2/team/app A=1", 0, "vault kv delete {address} v2/team/app\n")
 	for _, line := range []string{"get v2/data", "history v2/data", "delete v2/data", "list v2/metadata"} {
 		t.lacks(t.typing("").kv(line+"/team/app", 2, "Did you mean v2/team/app?"), "policy explain")
 	}
@@ -235,7 +235,7 @@ func testAdviceAfterMove(t *treeTest) {
 	t.lacks(t.kv("mv -recursive v2/from/ v2/to/", 2, "1 moved, 1 failed"), "metadata delete")
 
 	t.token = "root"
-	t.typing("").kv("mv -recursive v2/from/ v2/to/", 0, "\n    vault kv metadata delete -recursive v2/from/\n")
+	t.typing("").kv("mv -recursive v2/from/ v2/to/", 0, "\n    vault kv metadata delete {address} -recursive v2/from/\n")
 	t.lacks(t.typing("").kv("mv v2/to/a v2/single", 0), "metadata delete v2/to/a")
 
 	t.put(someData, "v2/part/a", "v2/part/hidden/b")

@@ -232,7 +232,7 @@ func (t *treeTest) vault(line string, code int, wants ...string) string {
 		t.Errorf("%s: exit code %d, want %d:\n%s", line, got, code, &out)
 	}
 	for _, want := range wants {
-		if !strings.Contains(out.String(), want) {
+		if !strings.Contains(out.String(), strings.ReplaceAll(want, "{address}", "-address="+proxy.URL)) {
 			t.Errorf("%s: want %q in:\n%s", line, want, &out)
 		}
 	}
