@@ -82,36 +82,50 @@ func (r *Subscription) Latest(path string) (*api.Secret, error) {
 }
 
 // Refresh rereads all non-leased secrets. It returns once it has tried to read each secret, successfully or not.
+// A read that is already in flight does not count, because it may return a value from before the call.
 func (r *Subscription) Refresh(ctx context.Context) error {
-	before := r.attemptCounts()
+	wanted := r.nextAttempts()
 	r.store.Wake("")
 
-	for {
-		waiting := false
-		for key, attempts := range r.attemptCounts() {
-			waiting = waiting || attempts == before[key]
-		}
-		if !waiting {
-			return nil
-		}
-
+	for !r.hasAttempted(wanted) {
 		select {
 		case <-r.reader.wake:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+	return nil
 }
 
-func (r *Subscription) attemptCounts() map[string]int {
+// nextAttempts returns, for each secret that is read, the number of the first attempt that has not started yet.
+func (r *Subscription) nextAttempts() map[*source]int {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()
 
-	count := map[string]int{}
+	next := map[*source]int{}
 	for _, q := range r.queries {
-		if src := r.store.sources[q.key()]; src.kind == read && src.lease.ID == "" {
-			count[q.key()] = src.attempts
+		src := r.store.sources[q.key()]
+		if src.kind != read {
+			continue
+		}
+
+		next[src] = src.attempts + 1
+		if src.fetching {
+			next[src]++
 		}
 	}
-	return count
+	return next
+}
+
+// hasAttempted reports whether the wanted attempts have finished. It ignores leased secrets, which Wake does not reread.
+func (r *Subscription) hasAttempted(wanted map[*source]int) bool {
+	r.store.mu.Lock()
+	defer r.store.mu.Unlock()
+
+	for src, attempt := range wanted {
+		if src.lease.ID == "" && src.attempts < attempt {
+			return false
+		}
+	}
+	return true
 }
