@@ -38,6 +38,7 @@ func TestRemovePeer(t *testing.T) {
 	poll.Until(t, "the removed node notices", noticed)
 	gone.want(530, `"removed_from_cluster":true`, "GET", "sys/health", "", "")
 	gone.want(299, "", "GET", "sys/health?removedcode=299", "", "")
+	gone.want(503, "was removed from its cluster", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	gone.want(503, "was removed from its cluster", "GET", "secret/data/k", root, "")
 	gone.want(400, "was removed from its cluster", "PUT", "sys/unseal", "", `{"key":"`+shares[0]+`"}`)
 	gone.stop()

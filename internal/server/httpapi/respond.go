@@ -103,7 +103,7 @@ func (h *Handler) refuse(x *exchange) bool {
 		writeErrors(x.w, http.StatusConflict, st.Notice.Text)
 	case !st.Initialized:
 		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+h.node.Joiner.NextStep())
-	case st.Sealed:
+	case st.Sealed, h.node.Membership.Departure.Removed(): // a removed node first saves that fact, and then seals
 		h.node.Outage(health.Sealed).AddTo(x.w.Header())
 		writeErrors(x.w, http.StatusServiceUnavailable, h.whySealed())
 	case x.forwarded:
