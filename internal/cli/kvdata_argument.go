@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
+	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
 // These messages give an argument's position, because its text may be a secret.
@@ -40,9 +41,43 @@ func (p *KVParser) warnOfMissingKey(position int, key, value string) {
 		`To store it whole, repeat the command with a key before it, such as "value=".`)
 }
 
+// camelCaseName matches names such as AdminEmails.
+var camelCaseName = lazyregexp.New(`^(?:[A-Z]?[a-z]{2,})+[0-9]*$`)
+
+// isPaddedBase64 is false for what is more likely a name with an empty value, such as comment=.
 func isPaddedBase64(key, value string) bool {
+	if _, err := base64.StdEncoding.Strict().DecodeString(key + "=" + value); err != nil {
+		return false
+	}
+
 	hasMixedCase := key != strings.ToLower(key) && key != strings.ToUpper(key)
-	isEmptyValue := value == "" && !hasMixedCase // as in comment=
-	_, err := base64.StdEncoding.Strict().DecodeString(key + "=" + value)
-	return err == nil && !isEmptyValue
+	isName := !hasMixedCase || camelCaseName().MatchString(key)
+	return value == "=" || !isName
+}
+
+// ShownKey hides a key that is really a value, which was split at its first "=": base64, or an address with credentials.
+func ShownKey(key string, value any) string {
+	rest, isText := value.(string)
+	if isText && isPaddedBase64(key, rest) {
+		return key[:min(3, len(key)/3)] + "***"
+	}
+
+	scheme, address := "", key
+	if before, after, isURL := strings.Cut(key, "://"); isURL {
+		scheme, address = before+"://", after
+	}
+	isURL := scheme != ""
+
+	if at := strings.LastIndex(address, "@"); at >= 0 {
+		hasPassword := strings.Contains(address[:at], ":")
+		if isURL || hasPassword {
+			return scheme + "***" + address[at:]
+		}
+	}
+
+	endsInPassword := strings.Contains(address, ":") && strings.Contains(rest, "@") // the password has the "="
+	if isURL && endsInPassword {
+		return scheme + "***"
+	}
+	return key
 }

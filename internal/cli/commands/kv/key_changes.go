@@ -3,7 +3,6 @@ package kv
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
 // versionKeys describes one version of a secret, without its values.
@@ -93,7 +91,7 @@ func digestsOf(data map[string]any) map[string]keyDigest {
 	digests := map[string]keyDigest{}
 	for key, value := range data {
 		encoded, _ := json.Marshal(value) // it was decoded from JSON
-		digests[key] = keyDigest{shownKey(key, value), sha256.Sum256(encoded)}
+		digests[key] = keyDigest{cli.ShownKey(key, value), sha256.Sum256(encoded)}
 	}
 	return digests
 }
@@ -147,32 +145,6 @@ func (k keyChanges) String() string {
 		return "no changes"
 	}
 	return strings.Join(parts, ", ")
-}
-
-// shownKey hides a key that is really a value, which was split at its first "=": a URL with credentials, or base64.
-func shownKey(key string, value any) string {
-	if rest, ok := value.(string); ok && isBase64(key+"="+rest) {
-		return key[:3] + "***"
-	}
-
-	scheme, rest, isURL := strings.Cut(key, "://")
-	if at := strings.LastIndex(rest, "@"); isURL && at >= 0 {
-		return scheme + "://***" + rest[at:]
-	}
-	return key
-}
-
-// emptyAssignment matches names such as AdminEmails= and ADMINEMAILS=.
-var emptyAssignment = lazyregexp.New(`^(?:(?:[A-Z]?[a-z]{2,})+|[A-Z]+)[0-9]*=$`)
-
-// isBase64 is false for what is more likely a name with an empty value.
-func isBase64(text string) bool {
-	const minLength = 10
-	if _, err := base64.StdEncoding.Strict().DecodeString(text); err != nil || strings.Index(text, "=") < minLength {
-		return false
-	}
-
-	return !emptyAssignment().MatchString(text)
 }
 
 // describeKeys names the first few keys, so that a summary fits on a line.

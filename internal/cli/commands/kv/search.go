@@ -186,7 +186,7 @@ func (s *kvSearch) sectionsWithKeys(secret cli.KVPath) (sections []string) {
 func (s *kvSearch) appendMatchingKeys(keys []string, prefix string, data map[string]any) []string {
 	for _, key := range cli.SortedKeys(data) {
 		if strings.Contains(strings.ToLower(prefix+key), s.text) {
-			keys = append(keys, prefix+shownKey(key, data[key]))
+			keys = append(keys, prefix+cli.ShownKey(key, data[key]))
 		} else if nested, ok := data[key].(map[string]any); ok {
 			keys = s.appendMatchingKeys(keys, prefix+key+".", nested)
 		}

@@ -1,0 +1,28 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestShownKey(t *testing.T) {
+	for argument, want := range map[string]string{
+		"c2VjcmV0MTI=":                      "c2V***",
+		"WDJrTGRXUTlnaUZYSmRnYw==":          "WDJ***",
+		"YQ==":                              "***",
+		"postgres://u:hunter2@db/x?ssl=on":  "postgres://***@db/x?ssl",
+		"postgres://u:hunter2=x@db/x":       "postgres://***",
+		"u:hunter2@tcp(db)/x?parseTime=yes": "***@tcp(db)/x?parseTime",
+		"AdminEmails=":                      "AdminEmails",
+		"S3BUCKETKEY=":                      "S3BUCKETKEY",
+		"log4jconfig=":                      "log4jconfig",
+		"ann@example.com=1":                 "ann@example.com",
+		"Email:From=ann@example.com":        "Email:From",
+		"https://example.com=ann@example":   "https://example.com",
+	} {
+		key, value, _ := strings.Cut(argument, "=")
+		if got := ShownKey(key, value); got != want {
+			t.Errorf("%s is shown as %s, want %s", argument, got, want)
+		}
+	}
+}
