@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/url"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -16,13 +17,6 @@ func WithNextCommand(c *Call, err error, advice, command, path string, flags ...
 
 // NoteNextCommand writes advice, and a command for the user to run, to stderr.
 func (c *Call) NoteNextCommand(advice, command, path string, flags ...string) {
-	// Such a command may write, and VAULT_ADDR may have been set for only this one.
-	address := c.Env(api.EnvVaultAddress)
-	isExported := address == c.Options.Address && !c.Given("address")
-	if address != "" && isExported {
-		flags = append([]string{"-address=" + ShellWord(address)}, flags...)
-	}
-
 	c.printMessage(NoColour, advice+"\n    "+c.nextCommand(command, path, flags))
 }
 
@@ -32,9 +26,11 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 	if c.Advice.Context != "" {
 		words = append(words, "-context="+c.Advice.Context)
 	}
+	words = append(words, c.AddressFlags()...)
 	words = append(words, flags...)
 	for _, name := range serverFlags() {
-		if c.Given(name) {
+		isAddress := name == "address" || name == "agent-address"
+		if c.Given(name) && !isAddress {
 			words = append(words, "-"+name+"="+ShellWord(c.Flags.Lookup(name).Value.String()))
 		}
 	}
@@ -49,4 +45,29 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 		words = append(words, "--")
 	}
 	return strings.Join(append(words, ShellWord(exactSpelling(path))), " ")
+}
+
+// AddressFlags returns the flags that send a printed command to this call's server, unless a context names it.
+// Variables become flags too, because they may have been set for only this call.
+func (c *Call) AddressFlags() (flags []string) {
+	add := func(name, variable, address string) {
+		isChosen := c.Given(name) || address == c.Env(variable)
+		if address != "" && isChosen {
+			flags = append(flags, "-"+name+"="+ShellWord(withoutCredentials(address)))
+		}
+	}
+
+	add("address", api.EnvVaultAddress, c.Options.Address)
+	add("agent-address", api.EnvVaultAgentAddr, c.Options.AgentAddress)
+	return flags
+}
+
+func withoutCredentials(address string) string {
+	parsed, err := url.Parse(address)
+	if err != nil || parsed.User == nil {
+		return address
+	}
+
+	parsed.User = nil
+	return parsed.String()
 }

@@ -76,7 +76,7 @@ vault operator rotate`+backup)
 		}
 	}
 	for command, flags := range map[string]string{"list ": "", "restore -force ": "-force=true "} {
-		choice := "\n#   " + snapshotCommand + "restore " + flags
+		choice := "\n#   " + snapshotCommand + "restore -address=" + waiting.Nodes[0].Addr + " " + flags
 		waiting.shell(t, snapshotCommand+command+"$BACKUP_URL", choice+urls[0]+"\n", choice+urls[1]+"\n")
 	}
 

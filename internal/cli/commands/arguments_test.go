@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -125,14 +126,34 @@ func TestSSHKeepsItsArguments(t *testing.T) {
 	}
 }
 
-func TestAdviceKeepsTheNamespace(t *testing.T) {
+// A variable may be set for only one command, and the pasted advice must reach the same place.
+func TestAdviceKeepsTheServer(t *testing.T) {
 	server := clitest.Serve(t, map[string]clitest.Response{
 		"GET sys/internal/ui/mounts/old/x": clitest.OK(`{"data":{"path":"old/","type":"kv"}}`),
 		"GET old/x?limit=1&list=true":      clitest.OK(`{"data":{"keys":["a"]}}`),
 	})
-	term := clitest.NewTerminal(t, server)
-	term.Env["VAULT_NAMESPACE"] = "team"
-	if got := term.Run("kv", "delete", "old/x/"); !strings.Contains(got.Stderr, "vault kv delete -recursive -namespace=team old/x/") {
-		t.Errorf("%+v", got)
+	address := clitest.NewTerminal(t, server).Env["VAULT_ADDR"]
+	withPassword := strings.Replace(address, "://", "://ann:s3cret-value@", 1)
+
+	for _, c := range []struct {
+		env        map[string]string
+		flag, want string
+	}{
+		{env: map[string]string{"VAULT_NAMESPACE": "team"}, want: "-address=" + address + " -recursive -namespace=team"},
+		{env: map[string]string{"VAULT_ADDR": "", "VAULT_AGENT_ADDR": address}, want: "-agent-address=" + address + " -recursive"},
+		{
+			env:  map[string]string{"VAULT_ADDR": "http://127.0.0.1:0", "VAULT_AGENT_ADDR": address},
+			want: "-address=http://127.0.0.1:0 -agent-address=" + address + " -recursive",
+		},
+		{env: map[string]string{"VAULT_ADDR": withPassword}, want: "-address=" + address + " -recursive"},
+		{flag: "-address=" + withPassword, want: "-address=" + address + " -recursive"},
+	} {
+		term := clitest.NewTerminal(t, server)
+		maps.Copy(term.Env, c.env)
+
+		got := term.Run(strings.Fields("kv delete " + c.flag + " old/x/")...)
+		if !strings.Contains(got.Stderr, "vault kv delete "+c.want+" old/x/") {
+			t.Errorf("%v %s: want %s in %+v", c.env, c.flag, c.want, got)
+		}
 	}
 }

@@ -19,9 +19,8 @@ func describeCopies(c *cli.Call, refusal string, choices []offsite.Snapshot) str
 	}
 
 	// Without these flags, the command could replace the data of another server.
-	kept := []string{"address", "agent-address", "ca-cert", "ca-path", "client-cert", "client-key",
-		"force", "tls-server-name", "tls-skip-verify"}
-	command := "vault operator raft snapshot restore"
+	kept := []string{"ca-cert", "ca-path", "client-cert", "client-key", "force", "tls-server-name", "tls-skip-verify"}
+	command := strings.Join(append([]string{"vault operator raft snapshot restore"}, c.AddressFlags()...), " ")
 	c.Flags.Visit(func(f *flag.Flag) {
 		if slices.Contains(kept, f.Name) {
 			command += " -" + f.Name + "=" + cli.ShellQuote(f.Value.String())

@@ -42,15 +42,15 @@ func (t *treeTest) lacks(output string, unwanted ...string) {
 
 func testFolderIsRefused(t *treeTest) {
 	t.put(someData, "v2/old/db", "v1/old/db", "v2/both", "v2/both/db", "v2/single")
-	t.kv("delete v2/old/", 1, "v2/old/ is a folder", "vault kv delete -recursive v2/old/")
-	t.kv("delete -mount=v1 old/", 1, "vault kv delete -recursive v1/old/")
-	t.kv("metadata delete v2/old/", 1, "vault kv metadata delete -recursive v2/old/")
+	t.kv("delete v2/old/", 1, "v2/old/ is a folder", "vault kv delete {address} -recursive v2/old/")
+	t.kv("delete -mount=v1 old/", 1, "vault kv delete {address} -recursive v1/old/")
+	t.kv("metadata delete v2/old/", 1, "vault kv metadata delete {address} -recursive v2/old/")
 	for _, command := range []string{"delete -versions=1", "destroy -versions=1", "undelete -versions=1", "metadata put -max-versions=1"} {
 		t.kv(command+" v2/old/", 1, "v2/old/ is a folder")
 	}
 	t.kv("metadata delete v2/both/", 1, "is a folder")
-	t.vault("delete v1/old/", 1, "vault kv delete -recursive v1/old/")
-	t.vault("delete v2/metadata/old/", 1, "vault kv metadata delete -recursive v2/old/")
+	t.vault("delete v1/old/", 1, "vault kv delete {address} -recursive v1/old/")
+	t.vault("delete v2/metadata/old/", 1, "vault kv metadata delete {address} -recursive v2/old/")
 	t.lacks(t.vault("delete v2/staging/old/", 2), "-recursive")
 	t.kv("delete -dry-run v2/both", 1, "add -recursive")
 	t.expect(someData, "v2/old/db", "v1/old/db", "v2/both", "v2/both/db")
@@ -222,7 +222,7 @@ func testOrdinaryPolicy(t *treeTest) {
 	for _, line := range []string{"get v2/data", "history v2/data", "delete v2/data", "list v2/metadata"} {
 		t.lacks(t.typing("").kv(line+"/team/app", 2, "Did you mean v2/team/app?"), "policy explain")
 	}
-	t.typing("").kv("get v2/team/", 2, "vault kv list v2/team/")
+	t.typing("").kv("get v2/team/", 2, "vault kv list {address} v2/team/")
 
 	t.typing("").kv("delete -recursive v2/team/", 1, "Restoring needs update on v2/undelete/team/app")
 	t.typing("").kv("delete v2/team/app", 0, "which your token lacks")

@@ -170,7 +170,7 @@ func (t namesTest) showsNames() {
 		"kv|cp|v2/db|v2/db\u3164":     `-> "v2/db\u3164"`,
 		"kv|diff|v2/db|v2/f\u3164'/a": `"v2/f\u3164'/a"`,
 		"kv|cp|v2/no\u3164|v2/x":      `v2/no\u3164`,
-		"kv|get|v2/f\u3164'":          `kv list $'v2/f\xe3\x85\xa4\x27/'`,
+		"kv|get|v2/f\u3164'":          `kv list -address=` + t.tty.Env["VAULT_ADDR"] + ` $'v2/f\xe3\x85\xa4\x27/'`,
 	} {
 		if got := t.tty.Run(strings.Split(line, "|")...); !strings.Contains(got.Stdout+got.Stderr, want) {
 			t.Errorf("%+q: want %s in %+v", line, want, got)

@@ -144,7 +144,7 @@ func (t namesTest) resolvesWithNarrowRights() {
 
 	denied := t.tty
 	denied.Env["VAULT_TOKEN"] = t.token
-	if got := denied.Run("kv", "get", "v2/db /."); !strings.Contains(got.Stderr, "policy explain -api -capability=read 'v2/data/db /.'") {
+	if got := denied.Run("kv", "get", "v2/db /."); !strings.Contains(got.Stderr, " -api -capability=read 'v2/data/db /.'") {
 		t.Errorf("the suggestion does not name the secret exactly: %+v", got)
 	}
 }
