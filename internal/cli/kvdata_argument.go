@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
@@ -41,18 +42,26 @@ func (p *KVParser) warnOfMissingKey(position int, key, value string) {
 		`To store it whole, repeat the command with a key before it, such as "value=".`)
 }
 
-// camelCaseName matches names such as AdminEmails.
-var camelCaseName = lazyregexp.New(`^(?:[A-Z]?[a-z]{2,})+[0-9]*$`)
+var (
+	// camelCaseName matches names such as AdminEmails and allowedURLs.
+	camelCaseName = lazyregexp.New(`^(?:[A-Z]?[a-z]{2,}|[A-Z]{2,4}s?)+[0-9]*$`)
+	// urlCredentials and mysqlCredentials match the start of an address. Their group is the user and the password.
+	urlCredentials   = lazyregexp.New(`^[\w+.:-]+://([^/=:]*(?::.*)?)@`)
+	mysqlCredentials = lazyregexp.New(`^([^=:]*:.*)@(?:tcp|unix)\(`)
+)
 
 // isPaddedBase64 is false for what is more likely a name with an empty value, such as comment=.
 func isPaddedBase64(key, value string) bool {
 	if _, err := base64.StdEncoding.Strict().DecodeString(key + "=" + value); err != nil {
 		return false
 	}
+	if value == "=" {
+		return true
+	}
 
+	const minLength = 10
 	hasMixedCase := key != strings.ToLower(key) && key != strings.ToUpper(key)
-	isName := !hasMixedCase || camelCaseName().MatchString(key)
-	return value == "=" || !isName
+	return len(key) >= minLength && hasMixedCase && !camelCaseName().MatchString(key)
 }
 
 // ShownKey hides a key that is really a value, which was split at its first "=": base64, or an address with credentials.
@@ -62,22 +71,11 @@ func ShownKey(key string, value any) string {
 		return key[:min(3, len(key)/3)] + "***"
 	}
 
-	scheme, address := "", key
-	if before, after, isURL := strings.Cut(key, "://"); isURL {
-		scheme, address = before+"://", after
-	}
-	isURL := scheme != ""
-
-	if at := strings.LastIndex(address, "@"); at >= 0 {
-		hasPassword := strings.Contains(address[:at], ":")
-		if isURL || hasPassword {
-			return scheme + "***" + address[at:]
+	for _, credentials := range []*regexp.Regexp{urlCredentials(), mysqlCredentials()} {
+		if match := credentials.FindStringSubmatchIndex(key + "=" + rest); match != nil {
+			start, end := match[2], min(match[3], len(key)) // the password may have the "="
+			return key[:start] + "***" + key[end:]
 		}
-	}
-
-	endsInPassword := strings.Contains(address, ":") && strings.Contains(rest, "@") // the password has the "="
-	if isURL && endsInPassword {
-		return scheme + "***"
 	}
 	return key
 }
