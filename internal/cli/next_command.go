@@ -47,16 +47,22 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 	return strings.Join(append(words, ShellWord(exactSpelling(path))), " ")
 }
 
-// AddressFlags returns the flags that send a printed command to this call's server, unless a context names it.
-// Variables become flags too, because they may have been set for only this call.
+// AddressFlags returns the flags that send a printed command to this call's server, even from another environment.
+// A variable may have been set, or emptied, for only this call. The caller adds a context that c.Advice names.
 func (c *Call) AddressFlags() (flags []string) {
+	selection := c.Options.Selection
+	usesCurrentContext := selection != nil && selection.Name != "" && c.Advice.Context == ""
+	if usesCurrentContext {
+		flags = append(flags, "-context="+selection.Name)
+	}
+
 	add := func(name, variable, address string) {
-		isChosen := c.Given(name) || address == c.Env(variable)
-		if address != "" && isChosen {
+		exported, isSet := c.LookupEnv(variable)
+		isExported := isSet && exported == address
+		if isExported || c.Given(name) {
 			flags = append(flags, "-"+name+"="+ShellWord(withoutCredentials(address)))
 		}
 	}
-
 	add("address", api.EnvVaultAddress, c.Options.Address)
 	add("agent-address", api.EnvVaultAgentAddr, c.Options.AgentAddress)
 	return flags

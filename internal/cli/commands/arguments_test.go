@@ -140,7 +140,8 @@ func TestAdviceKeepsTheServer(t *testing.T) {
 		flag, want string
 	}{
 		{env: map[string]string{"VAULT_NAMESPACE": "team"}, want: "-address=" + address + " -recursive -namespace=team"},
-		{env: map[string]string{"VAULT_ADDR": "", "VAULT_AGENT_ADDR": address}, want: "-agent-address=" + address + " -recursive"},
+		{env: map[string]string{"VAULT_AGENT_ADDR": ""}, want: "-address=" + address + " -agent-address= -recursive"},
+		{flag: "-agent-address=", want: "-address=" + address + " -agent-address= -recursive"},
 		{
 			env:  map[string]string{"VAULT_ADDR": "http://127.0.0.1:0", "VAULT_AGENT_ADDR": address},
 			want: "-address=http://127.0.0.1:0 -agent-address=" + address + " -recursive",
@@ -156,4 +157,9 @@ func TestAdviceKeepsTheServer(t *testing.T) {
 			t.Errorf("%v %s: want %s in %+v", c.env, c.flag, c.want, got)
 		}
 	}
+
+	l := clitest.NewLaptop(t)
+	l.Expect(0, "context add -address="+address+" home")
+	l.Expect(0, "context use home")
+	l.With("VAULT_ADDR=").Expect(1, "kv delete old/x/", "vault kv delete -context=home -recursive old/x/")
 }
