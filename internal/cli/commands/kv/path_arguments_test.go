@@ -144,7 +144,8 @@ func (t namesTest) resolvesWithNarrowRights() {
 
 	denied := t.tty
 	denied.Env["VAULT_TOKEN"] = t.token
-	if got := denied.Run("kv", "get", "v2/db /."); !strings.Contains(got.Stderr, " -api -capability=read 'v2/data/db /.'") {
+	want := "policy explain -address=" + denied.Env["VAULT_ADDR"] + " -api -capability=read 'v2/data/db /.'"
+	if got := denied.Run("kv", "get", "v2/db /."); !strings.Contains(got.Stderr, want) {
 		t.Errorf("the suggestion does not name the secret exactly: %+v", got)
 	}
 }
