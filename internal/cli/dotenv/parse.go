@@ -1,5 +1,6 @@
 // Package dotenv reads and writes .env files exactly as the web UI does, in ui/src/pages/secrets/dotenv.ts. Reading expands and runs
-// nothing. There is no standard, so a caller either names a Dialect, or gets a warning for each line on which the dialects disagree.
+// nothing. The format lacks a standard, so a caller either passes a Dialect, or gets a warning for each line that the dialects read
+// differently.
 package dotenv
 
 import (
