@@ -45,9 +45,10 @@ func (p *KVParser) warnOfMissingKey(position int, key, value string) {
 var (
 	// camelCaseName matches names such as AdminEmails and allowedURLs.
 	camelCaseName = lazyregexp.New(`^(?:[A-Z]?[a-z]{2,}|[A-Z]{2,4}s?)+[0-9]*$`)
-	// urlCredentials and mysqlCredentials match the start of an address. Their group is the user and the password.
-	urlCredentials   = lazyregexp.New(`^[\w+.:-]+://([^/=:]*(?::.*)?)@`)
-	mysqlCredentials = lazyregexp.New(`^([^=:]*:.*)@(?:tcp|unix)\(`)
+	// urlCredentials matches the start of a URL. Its group is a user and password, a token, or a padded token.
+	urlCredentials = lazyregexp.New(`^[^=]*?://([^/=:]*:.*|[^=]*|[^/=]*=+)@`)
+	// dsnCredentials matches the start of user:password@tcp(host)/db and user:password@host/db. Its group is the user and password.
+	dsnCredentials = lazyregexp.New(`^([^=:]*:[^=]*(?:=[^:]*)?)@[\w.:-]*[(/]`)
 )
 
 // isPaddedBase64 is false for what is more likely a name with an empty value, such as comment=.
@@ -71,7 +72,7 @@ func ShownKey(key string, value any) string {
 		return key[:min(3, len(key)/3)] + "***"
 	}
 
-	for _, credentials := range []*regexp.Regexp{urlCredentials(), mysqlCredentials()} {
+	for _, credentials := range []*regexp.Regexp{urlCredentials(), dsnCredentials()} {
 		if match := credentials.FindStringSubmatchIndex(key + "=" + rest); match != nil {
 			start, end := match[2], min(match[3], len(key)) // the password may have the "="
 			return key[:start] + "***" + key[end:]
