@@ -50,21 +50,21 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 // AddressFlags returns the flags that send a printed command to this call's server, even from another environment.
 // A variable may have been set, or emptied, for only this call. The caller adds a context that c.Advice names.
 func (c *Call) AddressFlags() (flags []string) {
-	selection := c.Options.Selection
-	usesCurrentContext := selection != nil && selection.Name != "" && c.Advice.Context == ""
-	if usesCurrentContext {
-		flags = append(flags, "-context="+selection.Name)
-	}
-
-	add := func(name, variable, address string) {
+	isChosen := func(name, variable, address string) bool {
 		exported, isSet := c.LookupEnv(variable)
 		isExported := isSet && exported == address
-		if isExported || c.Given(name) {
-			flags = append(flags, "-"+name+"="+ShellWord(withoutCredentials(address)))
-		}
+		return isExported || c.Given(name)
 	}
-	add("address", api.EnvVaultAddress, c.Options.Address)
-	add("agent-address", api.EnvVaultAgentAddr, c.Options.AgentAddress)
+	o := c.Options
+
+	// The current context is named by its address, because -context can make a command ignore VAULT_TOKEN.
+	needsAddress := o.Address != "" && c.Advice.Context == ""
+	if needsAddress || isChosen("address", api.EnvVaultAddress, o.Address) {
+		flags = append(flags, "-address="+ShellWord(withoutCredentials(o.Address)))
+	}
+	if isChosen("agent-address", api.EnvVaultAgentAddr, o.AgentAddress) {
+		flags = append(flags, "-agent-address="+ShellWord(withoutCredentials(o.AgentAddress)))
+	}
 	return flags
 }
 

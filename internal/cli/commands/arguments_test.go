@@ -161,5 +161,7 @@ func TestAdviceKeepsTheServer(t *testing.T) {
 	l := clitest.NewLaptop(t)
 	l.Expect(0, "context add -address="+address+" home")
 	l.Expect(0, "context use home")
-	l.With("VAULT_ADDR=").Expect(1, "kv delete old/x/", "vault kv delete -context=home -recursive old/x/")
+	want := "vault kv delete -address=" + address + " -recursive old/x/" // -context would drop VAULT_TOKEN
+	l.With("VAULT_ADDR=").Expect(1, "kv delete old/x/", want)
+	l.With("VAULT_ADDR=http://127.0.0.1:0").Expect(1, "kv delete -address="+address+" old/x/", want)
 }
