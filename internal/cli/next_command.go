@@ -37,8 +37,10 @@ func (c *Call) nextCommand(command, path string, flags []string) string {
 
 	// The variable may be set for only this command. If it is empty, it still overrides a context's namespace.
 	namespace, isSet := c.LookupEnv(api.EnvVaultNamespace)
-	if isSet && namespace == c.Options.Namespace && !c.Given("namespace", "ns") {
-		words = append(words, "-namespace="+ShellWord(namespace))
+	isExported := isSet && namespace == c.Options.Namespace
+	needsNamespace := isExported || c.spellsOutContext()
+	if needsNamespace && !c.Given("namespace", "ns") {
+		words = append(words, "-namespace="+ShellWord(c.Options.Namespace))
 	}
 
 	if strings.HasPrefix(path, "-") {
@@ -57,15 +59,30 @@ func (c *Call) AddressFlags() (flags []string) {
 	}
 	o := c.Options
 
-	// The current context is named by its address, because -context can make a command ignore VAULT_TOKEN.
-	needsAddress := o.Address != "" && c.Advice.Context == ""
-	if needsAddress || isChosen("address", api.EnvVaultAddress, o.Address) {
+	if name := c.currentContext(); name != "" && !c.spellsOutContext() {
+		flags = append(flags, "-context="+name)
+	}
+	if c.spellsOutContext() || isChosen("address", api.EnvVaultAddress, o.Address) {
 		flags = append(flags, "-address="+ShellWord(withoutCredentials(o.Address)))
 	}
 	if isChosen("agent-address", api.EnvVaultAgentAddr, o.AgentAddress) {
 		flags = append(flags, "-agent-address="+ShellWord(withoutCredentials(o.AgentAddress)))
 	}
 	return flags
+}
+
+// currentContext returns the context in use, unless the user named it for this call.
+func (c *Call) currentContext() string {
+	if c.Options.Selection == nil || c.Advice.Context != "" {
+		return ""
+	}
+	return c.Options.Selection.Name
+}
+
+// spellsOutContext reports whether advice gives the current context's address and namespace instead of its name.
+// With -context, the pasted command could ignore VAULT_TOKEN.
+func (c *Call) spellsOutContext() bool {
+	return c.currentContext() != "" && c.Env(api.EnvVaultToken) != ""
 }
 
 func withoutCredentials(address string) string {

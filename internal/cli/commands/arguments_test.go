@@ -158,10 +158,16 @@ func TestAdviceKeepsTheServer(t *testing.T) {
 		}
 	}
 
+	// The user may switch contexts before pasting. With VAULT_TOKEN, -context could select another token.
 	l := clitest.NewLaptop(t)
-	l.Expect(0, "context add -address="+address+" home")
-	l.Expect(0, "context use home")
-	want := "vault kv delete -address=" + address + " -recursive old/x/" // -context would drop VAULT_TOKEN
-	l.With("VAULT_ADDR=").Expect(1, "kv delete old/x/", want)
-	l.With("VAULT_ADDR=http://127.0.0.1:0").Expect(1, "kv delete -address="+address+" old/x/", want)
+	for name, namespace := range map[string]string{"home": "", "team": "team"} {
+		l.Expect(0, "context add -address="+address+" -namespace="+namespace+" "+name)
+		l.Expect(0, "context use "+name)
+		l.With("VAULT_ADDR=").Expect(1, "kv delete old/x/", "vault kv delete -context="+name+" -recursive old/x/")
+
+		want := "vault kv delete -address=" + address + " -recursive -namespace=" + namespace + " old/x/"
+		withToken := l.With("VAULT_TOKEN=t")
+		withToken.Expect(1, "kv delete old/x/", want)
+		withToken.With("VAULT_ADDR=http://127.0.0.1:0").Expect(1, "kv delete -address="+address+" old/x/", want)
+	}
 }
