@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/vault/api"
 
@@ -81,8 +82,7 @@ func (c *namespaceCluster) start(i int, old bool) {
 // change creates namespaces, deletes one, and locks the last.
 func (c *namespaceCluster) change(creates int) {
 	client := c.client(c.active())
-	_, err := client.Sys().HAStatus() // polls the members
-	c.must(err)
+	c.awaitReports(client)
 	for range creates {
 		_, err := client.Logical().Write(fmt.Sprint("sys/namespaces/n", c.count), nil)
 		c.must(err)
@@ -91,6 +91,28 @@ func (c *namespaceCluster) change(creates int) {
 	c.vault("namespace create", fmt.Sprint("deleted", c.count))
 	c.vault("namespace delete", fmt.Sprint("deleted", c.count))
 	c.vault("namespace lock", fmt.Sprint("n", c.count-1))
+}
+
+// awaitReports waits until the active node knows each member's release. A poll of a member that has just restarted may fail.
+func (c *namespaceCluster) awaitReports(client *api.Client) {
+	start := time.Now()
+	poll.Within(c.t, poll.Timeout, func() error {
+		status, err := client.Sys().HAStatus() // polls the members
+		if err != nil {
+			return err
+		}
+
+		reported := 1 // the active node has no echo
+		for _, n := range status.Nodes {
+			if n.LastEcho != nil && n.LastEcho.After(start) {
+				reported++
+			}
+		}
+		if reported < len(c.Nodes) {
+			return fmt.Errorf("%d of %d nodes have reported", reported, len(c.Nodes))
+		}
+		return nil
+	})
 }
 
 // check returns an error unless every node serves the result of the last change.
