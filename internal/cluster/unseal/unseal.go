@@ -130,27 +130,50 @@ func (u *Unsealer) DiscardShares() {
 func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migrate bool) error {
 	defer clear(share)
 
+	// This may be slow, so it runs outside the lock.
+	mayBeStale := false
 	if m := u.node.Member(); m != nil {
-		if _, err := u.config(ctx, m); err != nil { // may be slow, so it runs outside the lock
+		if _, err := u.config(ctx, m); err != nil {
 			return err
 		}
-		// Catch up first, because this node may have missed a rekey or a restore. Without a leader, shares are checked
-		// against the last known seal.
 		if m.Barrier.Sealed() {
-			m.CaughtUp()
+			mayBeStale = !awaitCurrentSeal(ctx, m)
 		}
 	}
+
 	end, err := u.lock.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	m, err := u.takeShare(ctx, share, source, migrate)
 	end()
+
+	if mayBeStale && engine.KindOf(err) == engine.Invalid {
+		return engine.Invalidf("%v. This node has not caught up with a leader, so it may have missed a rekey or a restore: "+
+			"check that a majority of the nodes are running", err)
+	}
+
 	if m != nil {
 		u.approveNodeKeys(ctx)
 		u.AwaitActive(ctx, m)
 	}
 	return err
+}
+
+// replayTimeout covers two elections with the largest performance_multiplier that the manual recommends.
+const replayTimeout = 15 * time.Second
+
+// awaitCurrentSeal waits for a rekey or a restore that this node's state lacks. It reports false if there is no leader to
+// catch up with. Shares are then checked against the last known seal.
+func awaitCurrentSeal(ctx context.Context, m *member.Member) bool {
+	// After a power cut, the last writes are only in the log, until the next election.
+	err := wait.Until(ctx, replayTimeout, func() (bool, error) { return !m.Store.HasUnappliedWrite(member.SealPath), nil })
+	if err != nil {
+		return false
+	}
+
+	leader, _ := m.Leader()
+	return leader.Self || m.CaughtUp()
 }
 
 // takeShare is Unseal under the lock. It returns the member if this share unsealed it.
