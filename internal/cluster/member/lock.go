@@ -11,8 +11,12 @@ type Lock chan struct{}
 
 func NewLock() Lock { return make(Lock, 1) }
 
-// Acquire waits for the lock until ctx is done.
+// Acquire waits for the lock until ctx is done. A caller that has already given up never gets it.
 func (l Lock) Acquire(ctx context.Context) (release func(), err error) {
+	if ctx.Err() != nil {
+		return nil, engine.Errorf(engine.Unavailable, "the request timed out or was canceled; nothing was changed: try again")
+	}
+
 	select {
 	case l <- struct{}{}:
 		return func() { <-l }, nil

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -148,9 +149,9 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	m, err := u.takeShare(ctx, share, source, migrate)
 	end()
 
-	if mayBeStale && engine.KindOf(err) == engine.Invalid {
+	if mayBeStale && errors.Is(err, errWrongKeys) {
 		return engine.Invalidf("%v. This node has not caught up with a leader, so it may have missed a rekey or a restore: "+
-			"check that a majority of the nodes are running", err)
+			"start a majority of the nodes, and wait a few seconds", err)
 	}
 
 	if m != nil {
@@ -160,11 +161,14 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	return err
 }
 
-// replayTimeout covers two elections with the largest performance_multiplier that the manual recommends.
-const replayTimeout = 15 * time.Second
+var errWrongKeys = errors.New("wrong key shares")
 
-// awaitCurrentSeal waits for a rekey or a restore that this node's state lacks. It reports false if there is no leader to
-// catch up with. Shares are then checked against the last known seal.
+// replayTimeout covers an election with the largest performance_multiplier.
+const replayTimeout = 30 * time.Second
+
+// awaitCurrentSeal waits for a rekey or a restore that this node's state lacks, and reports whether the node has caught up.
+// If not, shares are checked against the last known seal. A refusal could block a cluster whose next node starts only
+// when this one is unsealed.
 func awaitCurrentSeal(ctx context.Context, m *member.Member) bool {
 	// After a power cut, the last writes are only in the log, until the next election.
 	err := wait.Until(ctx, replayTimeout, func() (bool, error) { return !m.Store.HasUnappliedWrite(member.SealPath), nil })
@@ -211,7 +215,8 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 
 		m, err := u.openWithHeld(ctx, m, c, seals, held)
 		if errors.Is(err, secret.ErrOpen) {
-			err = engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", c.Threshold)
+			const text = "unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again"
+			err = &engine.Error{Kind: engine.Invalid, Err: errWrongKeys, Text: fmt.Sprintf(text, c.Threshold)}
 		}
 		if err != nil {
 			return err

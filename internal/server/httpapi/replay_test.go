@@ -102,4 +102,5 @@ func TestNodeWithoutLeaderSaysItMayHaveMissedARekey(t *testing.T) {
 
 	down.start()
 	down.give(shares, "", 400, "may have missed a rekey")
+	down.want(400, `copy the whole unseal key"`, "PUT", "sys/unseal", "", `{"key":"abcd"}`)
 }
