@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -149,9 +148,9 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	m, err := u.takeShare(ctx, share, source, migrate)
 	end()
 
-	if mayBeStale && errors.Is(err, errWrongKeys) {
+	if mayBeStale && errors.As(err, new(wrongKeysError)) {
 		return engine.Invalidf("%v. This node has not caught up with a leader, so it may have missed a rekey or a restore: "+
-			"start a majority of the nodes, and wait a few seconds", err)
+			"check that a majority of the nodes are running, wait a few seconds, and try again", err)
 	}
 
 	if m != nil {
@@ -161,7 +160,10 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	return err
 }
 
-var errWrongKeys = errors.New("wrong key shares")
+// wrongKeysError marks the error for well-formed shares that do not open the seal.
+type wrongKeysError struct{ error }
+
+func (e wrongKeysError) Unwrap() error { return e.error }
 
 // replayTimeout covers an election with the largest performance_multiplier.
 const replayTimeout = 30 * time.Second
@@ -216,7 +218,7 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 		m, err := u.openWithHeld(ctx, m, c, seals, held)
 		if errors.Is(err, secret.ErrOpen) {
 			const text = "unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again"
-			err = &engine.Error{Kind: engine.Invalid, Err: errWrongKeys, Text: fmt.Sprintf(text, c.Threshold)}
+			err = wrongKeysError{engine.Invalidf(text, c.Threshold)}
 		}
 		if err != nil {
 			return err
