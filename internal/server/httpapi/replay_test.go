@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
@@ -103,4 +106,21 @@ func TestNodeWithoutLeaderSaysItMayHaveMissedARekey(t *testing.T) {
 	down.start()
 	down.give(shares, "", 400, "may have missed a rekey")
 	down.want(400, `copy the whole unseal key"`, "PUT", "sys/unseal", "", `{"key":"abcd"}`)
+}
+
+// Unsealing needs no token, so a warning for each attempt would let anyone fill the log.
+func TestWrongUnsealKeysAreNotLogged(t *testing.T) {
+	t.Parallel()
+	var log lines
+	s := aloneWithKV(t, func(c *node.Config) {
+		c.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: &log})
+	})
+	s.stop()
+	s.start()
+
+	s.give(aloneWithKV(t).keys, "", 400, "keys is wrong")
+
+	if strings.Contains(log.String(), "request_id") {
+		t.Errorf("the request was logged:\n%s", log.String())
+	}
 }
