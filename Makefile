@@ -27,7 +27,7 @@ export IDENTITY_HEADER := none
 unexport $(filter VAULT_%,$(.VARIABLES))
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.10.0
+GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 # Installs npm and a C compiler if they are missing, and runs a command with a recent Node.js.
 WITH_TOOLS := node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH
@@ -67,7 +67,7 @@ ui: licences ## rebuild the web UI if its sources have changed; that needs Node.
 	@[ "$$(ui/scripts/sources)" = "$$(cat ui/dist/sources)" ] || $(MAKE) --no-print-directory ui/dist/app
 
 ui/node_modules/.package-lock.json: ui/package-lock.json
-	@command -v npm >/dev/null || { echo 'The web UI needs Node.js (20.19, or 22.12 and later) with npm: install it; on Debian .ci/tools does, as root.' >&2; exit 1; }
+	@command -v npm >/dev/null || { echo 'The web UI needs Node.js 26 or later, with npm: install it; on Debian .ci/tools does, as root.' >&2; exit 1; }
 	cd ui && npm ci --no-audit --no-fund
 	touch $@
 

@@ -5,7 +5,7 @@
 #   docker build -f build/pkcs11.Dockerfile --build-arg PACKAGES=opensc-pkcs11 -t strongroom-pkcs11:$(build/version -chart) .
 
 # cgo needs the target's compiler, so this stage runs on the target platform.
-FROM golang:1.26-bookworm AS build
+FROM golang:1.27-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

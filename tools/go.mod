@@ -2,7 +2,7 @@
 // enters the product's go.mod.
 module strongroom/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/itchyny/gojq/cmd/gojq

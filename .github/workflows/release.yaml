@@ -12,7 +12,7 @@ jobs:
   release:
     needs: test
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm # the images take busybox and the CA certificates from Debian
+    container: golang:1.27-bookworm # the images take busybox and the CA certificates from Debian
     timeout-minutes: 60
     permissions:
       contents: write

@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - uses: mamba-org/setup-micromamba@v2
       - run: make test
@@ -34,7 +34,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # Tests start Kubernetes nodes, create network namespaces, and mount loop devices.
       options: --privileged --cgroupns=host --init
       volumes:
@@ -47,7 +47,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: xargs make --keep-going <<<"$TARGETS"

@@ -86,7 +86,7 @@ func TestFromGit(t *testing.T) {
 
 	t.Run("go get", func(t *testing.T) {
 		dir := t.TempDir()
-		write(t, dir, map[string]string{"go.mod": "module example.com/user\n\ngo 1.26.0\n", "main.go": program(module)})
+		write(t, dir, map[string]string{"go.mod": "module example.com/user\n\ngo 1.27.0\n", "main.go": program(module)})
 		run(t, dir, u.env, "go", "get", module+"/api/v1beta1@"+u.commit)
 		if out := run(t, dir, u.env, "go", "run", "."); out != "works" {
 			t.Errorf("the program says %q", out)
@@ -102,7 +102,7 @@ func TestFormerPath(t *testing.T) {
 	}
 	dir := t.TempDir()
 	write(t, dir, map[string]string{
-		"go.mod":  "module example.com/user\n\ngo 1.26.0\n\nrequire strongroom v0.0.0\n\nreplace strongroom => " + root + "\n",
+		"go.mod":  "module example.com/user\n\ngo 1.27.0\n\nrequire strongroom v0.0.0\n\nreplace strongroom => " + root + "\n",
 		"main.go": program("strongroom"),
 	})
 	env := append(os.Environ(), gobuild.Env("-mod=mod")...)

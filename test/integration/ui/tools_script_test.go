@@ -34,8 +34,8 @@ func newMachine(t *testing.T, node string, programs ...string) machine {
 	m.program(t, "apt-get", "echo apt-get $* >>"+m.log+"\n"+`[ "$1" != install ] || [ -z "${FAKE_APT_FAILS:-}" ] || { echo "E: no such package"; exit 100; }
 for name; do case $name in gcc) printf '#!/bin/sh\n' >`+m.bin+`/gcc; chmod +x `+m.bin+`/gcc ;; npm) cat `+m.bin+`/.npm >`+m.bin+`/npm; cat `+m.bin+`/.node18 >`+m.bin+`/node; chmod +x `+m.bin+`/npm `+m.bin+`/node ;; esac; done`)
 	// npm brings the Node.js that it is asked for; node answers whether it fits, which is what it is asked.
-	m.file(t, ".npm", "#!/bin/sh\necho npm $* >>"+m.log+"\nmkdir -p "+m.own()+"\ncat "+m.bin+"/.node22 >"+m.own()+"/node\nchmod +x "+m.own()+"/node\n")
-	for version, code := range map[string]string{"18": "1", "22": "0"} {
+	m.file(t, ".npm", "#!/bin/sh\necho npm $* >>"+m.log+"\nmkdir -p "+m.own()+"\ncat "+m.bin+"/.node26 >"+m.own()+"/node\nchmod +x "+m.own()+"/node\n")
+	for version, code := range map[string]string{"18": "1", "26": "0"} {
 		m.file(t, ".node"+version, "#!/bin/sh\n[ \"$1\" = -e ] && exit "+code+"\necho v"+version+".0.0\n")
 	}
 	for _, name := range programs {
@@ -92,7 +92,7 @@ func TestToolsOfAFreshDebian(t *testing.T) {
 	if err != nil || strings.TrimSpace(out) != m.own() {
 		t.Fatalf("%v: %q\n%s", err, out, complaints)
 	}
-	for _, want := range []string{"apt-get update", "apt-get install -qy --no-install-recommends npm gcc libc6-dev", "npm install", "node@22"} {
+	for _, want := range []string{"apt-get update", "apt-get install -qy --no-install-recommends npm gcc libc6-dev", "npm install", "node@26"} {
 		if !strings.Contains(did, want) {
 			t.Errorf("it did not: %s\nbut: %s", want, did)
 		}
@@ -103,28 +103,28 @@ func TestToolsOfAFreshDebian(t *testing.T) {
 }
 
 func TestToolsThatAreThere(t *testing.T) {
-	if out, complaints, did, err := newMachine(t, "22", "gcc").run(t); err != nil || out != "" || did != "" {
+	if out, complaints, did, err := newMachine(t, "26", "gcc").run(t); err != nil || out != "" || did != "" {
 		t.Errorf("%v: %q, did %q\n%s", err, out, did, complaints)
 	}
 	out, complaints, did, err := newMachine(t, "18", "gcc").run(t) // Debian's
-	if err != nil || out == "" || strings.Contains(did, "apt-get") || !strings.Contains(did, "node@22") {
+	if err != nil || out == "" || strings.Contains(did, "apt-get") || !strings.Contains(did, "node@26") {
 		t.Errorf("%v: %q, did %q\n%s", err, out, did, complaints)
 	}
 }
 
 // Who may not install is told what to, and so is who could not.
 func TestToolsThatCannotBe(t *testing.T) {
-	_, complaints, did, err := newMachine(t, "22").run(t, "FAKE_UID=1000")
+	_, complaints, did, err := newMachine(t, "26").run(t, "FAKE_UID=1000")
 	if err == nil || did != "" || !strings.Contains(complaints, "apt-get install gcc") {
 		t.Errorf("not root: %v, %q, did %q", err, complaints, did)
 	}
-	_, complaints, _, err = newMachine(t, "22").run(t, "FAKE_APT_FAILS=1")
+	_, complaints, _, err = newMachine(t, "26").run(t, "FAKE_APT_FAILS=1")
 	if err == nil || !strings.Contains(complaints, "no such package") || !strings.Contains(complaints, "could not be installed: gcc") {
 		t.Errorf("apt-get fails: %v, %q", err, complaints)
 	}
 	m := newMachine(t, "18", "gcc")
 	m.program(t, "npm", "true")
-	if _, complaints, _, err = m.run(t); err == nil || !strings.Contains(complaints, "no Node.js of 20.19") {
+	if _, complaints, _, err = m.run(t); err == nil || !strings.Contains(complaints, "Node.js 26 could not be installed") {
 		t.Errorf("npm brings none: %v, %q", err, complaints)
 	}
 }

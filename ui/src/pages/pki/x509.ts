@@ -12,7 +12,7 @@ const oids = { commonName: '550403', crlNumber: '551d14' }
 /** The elements that follow each other in `bytes`. It stops at one that is truncated. */
 function elements(bytes: Uint8Array = new Uint8Array()): Element[] {
   const all: Element[] = []
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2)
     const start = at + 2 + (first < 0x80 ? 0 : first - 0x80)
     const length = first < 0x80 ? first : bytes.subarray(at + 2, start).reduce((n, byte) => n * 256 + byte, 0)

@@ -49,7 +49,7 @@ export function rules(text: string): Rule[] | undefined {
   const all = tokens(text)
   if (!all) return undefined
   const found: Rule[] = []
-  for (let i = 0; i < all.length; ) {
+  for (let i = 0; i < all.length;) {
     const [word, path, open] = all.slice(i, i + 3)
     if (word?.value !== 'path' || path?.kind !== 'text' || open?.value !== '{') return undefined
     const end = closing(all, i + 2)

@@ -50,7 +50,7 @@ const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
 function strings(packed: Uint8Array) {
   const all: string[] = []
-  for (const r = reader(packed); !r.done(); ) all.push(decode(r.string()))
+  for (const r = reader(packed); !r.done();) all.push(decode(r.string()))
   return all
 }
 
