@@ -13,6 +13,7 @@ func (c *Config) describeAccess() doctor.NodeAccess {
 	access := doctor.NodeAccess{EmergencySetting: c.EmergencyTokenFile != ""}
 	for _, l := range c.Listeners {
 		switch {
+		case l.isPublic(): // no setting opens it
 		case l.UnauthenticatedGenerateRoot:
 			access.OpenListeners = append(access.OpenListeners, l.Address)
 		case slices.Contains(l.explicit, generateRootAccess):

@@ -104,6 +104,7 @@ type Listener struct {
 	Address        string         // host:port, or the path of a Unix socket
 	Socket         *socket.Access // nil for TCP
 	ClusterAddress string         // host:port of the cluster port; by default Address, one port up
+	PublicAddress  string         // the URL at which anyone can reach this listener; see httpapi.Config.Exposed
 	TLS            ListenerTLS
 	HTTP           HTTPTimeouts
 	XForwardedFor  XForwardedFor
@@ -209,10 +210,13 @@ func environment(c *Config) error {
 
 // checkUnseal refuses a server that only key shares can unseal, if no listener accepts them.
 func (c *Config) checkUnseal() error {
-	if slices.ContainsFunc(c.Seals, func(s sealconfig.Stanza) bool { return s.Type != seal.Shamir }) || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return !l.DisableUnseal }) {
+	hasAutoSeal := slices.ContainsFunc(c.Seals, func(s sealconfig.Stanza) bool { return s.Type != seal.Shamir })
+	takesShares := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return !l.DisableUnseal && !l.isPublic() })
+	if hasAutoSeal || takesShares {
 		return nil
 	}
-	return fmt.Errorf("%s: every listener has disable_unseal_endpoints, so nobody can unseal this server: add a listener without that setting, for example at 127.0.0.1:8210", c.Listeners[0].at)
+	return fmt.Errorf("%s: every listener has disable_unseal_endpoints or public_address, so nobody can unseal this server: "+
+		"add a listener without them, for example at 127.0.0.1:8210", c.Listeners[0].at)
 }
 
 // finish overrides c from the environment, checks it and fills in what depends on several fields.
@@ -236,7 +240,7 @@ func (d *decoder) finish(c *Config) error {
 	for i := range c.Listeners {
 		l := &c.Listeners[i]
 		l.allowUnauthenticated(d.unauthenticated)
-		errs = append(errs, l.check(), d.checkProxyProtocol(l.Proxy, l.at))
+		errs = append(errs, l.check(), l.checkPublic(), d.checkProxyProtocol(l.Proxy, l.at))
 	}
 	if _, ok := c.FirstTCP(); !ok && c.Storage.Type == "raft" {
 		errs = append(errs, fmt.Errorf("%s: storage \"raft\" needs a TCP listener for its cluster port: add listener \"tcp\", or use storage \"file\" for a single node", c.Storage.at))
@@ -245,7 +249,7 @@ func (d *decoder) finish(c *Config) error {
 	if c.Declared != nil {
 		errs = append(errs, c.Seals.CheckSelfInitialization())
 	}
-	errs = append(errs, c.checkUnseal())
+	errs = append(errs, c.checkUnseal(), c.checkFirstListener())
 	c.MaxLeaseTTL = orDefault(c.MaxLeaseTTL, defaultLeaseTTL)
 	c.DefaultLeaseTTL = orDefault(c.DefaultLeaseTTL, min(defaultLeaseTTL, c.MaxLeaseTTL))
 	if c.DefaultLeaseTTL > c.MaxLeaseTTL {

@@ -16,6 +16,7 @@ func TestConfigErrors(t *testing.T) {
 	}
 	tcp := func(lines string) string { return store + "listener \"tcp\" {\n" + lines + "\n}" }
 	const pair = "tls_cert_file = \"c\"\ntls_key_file = \"k\"\n"
+	const public = "public_address = \"https://vault.example.com\"\n"
 	tests := []struct{ name, text, want string }{
 		{"no storage", plain, `no storage is configured: add storage "raft" { path = "/var/lib/strongroom" }`},
 		{"a space from a web page", "listener\u00a0\"tcp\" {}\n", "v.hcl:1:9: not valid HCL: illegal char: the line has a special space character: use an ordinary space"},
@@ -48,6 +49,10 @@ func TestConfigErrors(t *testing.T) {
 		{"client certificates both ways", tcp(pair + "tls_disable_client_certs = true\ntls_require_and_verify_client_cert = true"), "but tls_disable_client_certs turns them off"},
 		{"cipher suite", tcp(`tls_cipher_suites = "ECDHE-RSA-AES128-GCM-SHA256"`), `"ECDHE-RSA-AES128-GCM-SHA256" is not a cipher suite this server offers`},
 		{"insecure cipher suites", tcp(`tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA"`), "all of these cipher suites are insecure"},
+		{"public listener first", tcp(pair + public), "the first TCP listener is for other nodes and for setup"},
+		{"public ceremony", plain + tcp(pair+public+"disable_unauthed_rekey_endpoints = false"), "cannot allow access without a token"},
+		{"public metrics", plain + tcp(pair+public+"telemetry { unauthenticated_metrics_access = true }"), "cannot allow access without a token"},
+		{"public address without a scheme", plain + tcp(pair+`public_address = "vault.example.com"`), "must be a full URL"},
 		{"listener type", store + `listener "udp" {}`, `v.hcl:2:1: listener "udp" is not supported: use listener "tcp" or "unix"`},
 		{"unix without a path", store + `listener "unix" {}`, "v.hcl:2:1: listener: address is missing"},
 		{"abstract socket", store + `listener "unix" { address = "@s" }`, "an abstract socket has no file permissions"},

@@ -175,6 +175,9 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 			"unauthenticated_in_flight_request_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 		"inflight_requests_logging": d.Nested(settings.Setters{"unauthenticated_in_flight_requests_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 	}
+	if kind == "tcp" {
+		known["public_address"] = settings.BaseURL(&l.PublicAddress)
+	}
 	d.forwardedFor(known, &l.XForwardedFor)
 	d.proxyProtocol(known, &l.Proxy)
 	// Protection that is asked for and not given is worse than a server that does not start.

@@ -50,6 +50,9 @@ func (l Listener) sanitized() map[string]any {
 	if s := l.Socket; s != nil {
 		out["socket_mode"], out["socket_user"], out["socket_group"] = fmt.Sprintf("%o", uint32(s.Mode)), strconv.Itoa(s.Owner), strconv.Itoa(s.Group)
 	}
+	if l.isPublic() {
+		out["public_address"] = l.PublicAddress
+	}
 	if l.Proxy.Behavior != "" {
 		out["proxy_protocol_behavior"], out["proxy_protocol_authorized_addrs"] = l.Proxy.Behavior, l.Proxy.Authorized
 	}

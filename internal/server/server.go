@@ -171,6 +171,7 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	api := func(l Listener) *httpapi.Handler {
 		return httpapi.New(s.node, httpapi.Config{MaxBody: l.MaxRequestSize, Bodies: bodies, BodyTime: l.HTTP.Read, MaxDuration: l.MaxRequestDuration, UI: pages, Metrics: registry, History: nc.History, Flights: flights, Logs: logs,
 			JSON: l.JSON, RequireHeader: l.RequireRequestHeader, NoSetup: l.DisableUnseal,
+			Exposed: l.isPublic(), PublicAddress: config.publicAddress(),
 			Public: httpapi.Public{Metrics: l.UnauthenticatedMetrics, Pprof: l.UnauthenticatedPprof, InFlight: l.UnauthenticatedInFlight,
 				Rekey: l.UnauthenticatedRekey, GenerateRoot: l.UnauthenticatedGenerateRoot}}, logger.Named("http"))
 	}
@@ -442,11 +443,14 @@ func writePIDFile(path string) error {
 	return nil
 }
 
-// forwardedTo is the listener as whose requests those from other nodes count: what
-// any listener of this node wants guarded is guarded for them. The limits are those of the first TCP listener.
+// forwardedTo returns the settings for requests from other nodes. They need a token wherever a private listener requires one.
+// A request from a public listener says so itself. The limits are those of the first TCP listener.
 func forwardedTo(listeners []Listener) Listener {
 	out := listeners[max(0, slices.IndexFunc(listeners, func(l Listener) bool { return l.Socket == nil }))]
 	for _, l := range listeners {
+		if l.isPublic() {
+			continue
+		}
 		out.UnauthenticatedRekey = out.UnauthenticatedRekey && l.UnauthenticatedRekey
 		out.UnauthenticatedGenerateRoot = out.UnauthenticatedGenerateRoot && l.UnauthenticatedGenerateRoot
 	}

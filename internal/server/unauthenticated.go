@@ -36,6 +36,10 @@ func (l *Listener) requireToken(ceremony string, open *bool) settings.Setter {
 
 // allowUnauthenticated applies enable_unauthenticated_access. A listener's own setting takes precedence.
 func (l *Listener) allowUnauthenticated(ceremonies []string) {
+	if l.isPublic() {
+		return
+	}
+
 	for name, open := range map[string]*bool{
 		rekeyAccess:        &l.UnauthenticatedRekey,
 		generateRootAccess: &l.UnauthenticatedGenerateRoot,

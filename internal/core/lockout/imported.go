@@ -41,7 +41,7 @@ func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	for _, l := range locks {
 		if remaining := time.Until(l.Until); remaining > 0 {
 			// With a threshold of 1, this one failure locks the user out for the remaining time.
-			g.Failed(Name{l.Namespace, l.Accessor, l.Alias}, Config{Threshold: 1, Duration: remaining})
+			g.Failed(Name{Namespace: l.Namespace, Accessor: l.Accessor, Alias: l.Alias}, Config{Threshold: 1, Duration: remaining})
 		}
 	}
 

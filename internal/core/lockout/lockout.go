@@ -33,6 +33,8 @@ type Name struct {
 	Namespace string // id
 	Accessor  string // of the mount
 	Alias     string // in the mount, normalised
+
+	source string // set for failures on a public listener; see Login
 }
 
 // MaxAlias is the longest alias that is counted, in bytes; methods have none longer.
@@ -138,35 +140,47 @@ func (g *Guard) Passed(n Name, c Config) bool {
 	return true
 }
 
-// Clear forgets the failures of n and unlocks it, in whatever case and with whatever outer blanks the alias is written.
+// Clear forgets the failures of n from every source, and unlocks it. If no alias is spelled like that of n, Clear ignores
+// case and outer spaces.
 func (g *Guard) Clear(n Name) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if e, ok := g.names[n]; ok {
-		g.forget(e)
-		return
-	}
-	alias := strings.TrimSpace(n.Alias)
+
+	var exact, similar []*list.Element
 	for other, e := range g.names {
-		if other.Namespace == n.Namespace && other.Accessor == n.Accessor && strings.EqualFold(other.Alias, alias) {
-			g.forget(e)
+		if other.Namespace != n.Namespace || other.Accessor != n.Accessor {
+			continue
 		}
+		if other.Alias == n.Alias {
+			exact = append(exact, e)
+		} else if strings.EqualFold(other.Alias, strings.TrimSpace(n.Alias)) {
+			similar = append(similar, e)
+		}
+	}
+
+	if len(exact) == 0 {
+		exact = similar
+	}
+	for _, e := range exact {
+		g.forget(e)
 	}
 }
 
-// List returns the names that are locked now, in the order of their text.
+// List returns the names that are locked now for any source, sorted.
 func (g *Guard) List() []Name {
 	now := time.Now()
 	var out []Name
 	g.mu.Lock()
 	for n, e := range g.names {
 		if e.Value.(*record).until.After(now) {
+			n.source = ""
 			out = append(out, n)
 		}
 	}
 	g.mu.Unlock()
+
 	slices.SortFunc(out, func(a, b Name) int {
 		return cmp.Or(strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Accessor, b.Accessor), strings.Compare(a.Alias, b.Alias))
 	})
-	return out
+	return slices.Compact(out)
 }

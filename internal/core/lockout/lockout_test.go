@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func ada() Name { return Name{"root", "auth_userpass_1", "ada"} }
+func ada() Name { return Name{Namespace: "root", Accessor: "auth_userpass_1", Alias: "ada"} }
 
 func fail(g *Guard, n Name, c Config, times int) (locked bool) {
 	for range times {
@@ -33,7 +33,7 @@ func TestLocksAndUnlocks(t *testing.T) {
 		if g.Passed(ada(), c) || !g.Locked(ada(), c) {
 			t.Error("a right guess gets by the lock")
 		}
-		if g.Locked(Name{"root", "auth_userpass_2", "ada"}, c) || g.Locked(Name{"other", "auth_userpass_1", "ada"}, c) {
+		if g.Locked(Name{Namespace: "root", Accessor: "auth_userpass_2", Alias: "ada"}, c) || g.Locked(Name{Namespace: "other", Accessor: "auth_userpass_1", Alias: "ada"}, c) {
 			t.Error("the same name elsewhere is locked too")
 		}
 		// Failures meanwhile do not lengthen the lock.
@@ -90,12 +90,12 @@ func TestConfig(t *testing.T) {
 func TestLessonLockoutIsBounded(t *testing.T) {
 	g, c := New(100), Config{}
 	for i := range 1000 {
-		g.Failed(Name{"root", "a", fmt.Sprint(i)}, c)
+		g.Failed(Name{Namespace: "root", Accessor: "a", Alias: fmt.Sprint(i)}, c)
 	}
 	if len(g.names) != 100 || g.order.Len() != 100 {
 		t.Errorf("%d and %d names are kept", len(g.names), g.order.Len())
 	}
-	if fail(g, Name{"root", "a", strings.Repeat("x", MaxAlias+1)}, c, 9) || fail(g, Name{"root", "a", ""}, c, 9) {
+	if fail(g, Name{Namespace: "root", Accessor: "a", Alias: strings.Repeat("x", MaxAlias+1)}, c, 9) || fail(g, Name{Namespace: "root", Accessor: "a", Alias: ""}, c, 9) {
 		t.Error("a name that nobody can have was counted")
 	}
 }

@@ -33,13 +33,14 @@ func (l *logins) lockoutApplies(v *visit) bool {
 func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response, error) {
 	name := lockout.Name{Namespace: v.Namespace, Accessor: v.Mount.Entry.Accessor, Alias: v.route.Login(v.engReq)}
 	config := l.defaults.For(v.Mount.Entry.Type, v.Mount.Entry.Config.UserLockout.Config())
-	if l.guard.Locked(name, config) {
+	login := l.guard.Login(name, config, v.req.PublicSource)
+	if login.Locked() {
 		return nil, engine.ErrDenied
 	}
 
 	resp, err := v.handler(ctx, v.engReq)
 	if engine.IsBadLogin(err) {
-		locked, lockedBefore := l.guard.CountFailure(name, config)
+		locked, lockedBefore := login.CountFailure()
 		if lockedBefore { // by concurrent guesses, as in the checks below
 			return nil, engine.ErrDenied
 		}
@@ -49,7 +50,7 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 		return resp, err
 	}
 	if err != nil {
-		if l.guard.Locked(name, config) {
+		if login.Locked() {
 			return nil, engine.ErrDenied
 		}
 		return resp, err
@@ -57,7 +58,7 @@ func (l *logins) runWithLockout(ctx context.Context, v *visit) (*engine.Response
 
 	grantsToken := resp != nil && resp.Grant != nil
 	if v.route.Self || grantsToken {
-		mayLogIn := l.guard.Passed(name, config) // if so, it also clears the user's failures
+		mayLogIn := login.Passed() // if so, it also clears the user's failures
 		if !mayLogIn {
 			return nil, engine.ErrDenied
 		}

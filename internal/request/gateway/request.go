@@ -26,6 +26,8 @@ type Request struct {
 	Query     map[string][]string
 	Header    http.Header
 	Remote    netip.AddrPort
+	// PublicSource is the part of Remote that the client cannot choose. It is set only for a request to a public listener.
+	PublicSource netip.Addr
 	// Rate is the rate limit's verdict, or nil. Serve sets it if the client should see it: with ShowRate, or after a refusal.
 	Rate     *quota.Verdict
 	ShowRate bool

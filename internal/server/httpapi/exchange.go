@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
@@ -28,6 +29,7 @@ type exchange struct {
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
+	exposed   bool               // the client used a public listener, here or on the node that forwarded the request
 	repeated  bool               // an earlier attempt, here or on another node, may have had an effect that is safe to repeat
 	resumed   *resumedRevocation // w points here once a failover has interrupted a revocation
 	snapshot  gateway.SnapshotRef
@@ -103,7 +105,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 		return nil, err
 	}
 
-	return &gateway.Request{
+	req := &gateway.Request{
 		ID:        x.id,
 		Operation: op,
 		Namespace: x.namespace,
@@ -117,7 +119,11 @@ func (x *exchange) request() (*gateway.Request, error) {
 		WrapTTL:   wrapTTL,
 		Snapshot:  x.snapshot,
 		Head:      x.r.Method == http.MethodHead,
-	}, nil
+	}
+	if x.exposed {
+		req.PublicSource = cluster.Source(req.Remote.Addr())
+	}
+	return req, nil
 }
 
 // getOperation returns the operation of a GET: a read, unless the query has list=true or scan=true.

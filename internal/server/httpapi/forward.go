@@ -29,6 +29,8 @@ const (
 	repeatedHeader = "X-Strongroom-Repeated"
 	// guardedHeader says that the standby's listener requires a token, even if the leader's listeners do not.
 	guardedHeader = "X-Strongroom-Guarded"
+	// exposedHeader carries exchange.exposed.
+	exposedHeader = "X-Strongroom-Exposed"
 	// timeoutHeader carries the rest of max_request_duration. The standby waits responseGrace longer, so that
 	// the client gets the leader's error, which says how much was done.
 	timeoutHeader = "X-Strongroom-Timeout"
@@ -199,6 +201,9 @@ func (x *exchange) forwardedRequest(ctx context.Context, leader member.Leader, b
 	}
 	if x.guarded {
 		out.Header.Set(guardedHeader, "1")
+	}
+	if x.exposed {
+		out.Header.Set(exposedHeader, "1")
 	}
 	x.setPeer(out.Header)
 	return out, nil

@@ -37,6 +37,11 @@ type Config struct {
 	NoSetup       bool         // sys/init and sys/unseal are refused
 	UI            http.Handler // serves /ui/ in every node state, and / redirects there; may be nil
 
+	// Exposed marks a public listener, which anyone can reach. It implies NoSetup, and also refuses joins. Every openPath needs
+	// a token there, and client certificates are ignored, because they are the proxy's.
+	Exposed       bool
+	PublicAddress string // of the node's public listener, if it has one
+
 	// Observability sources; each may be nil.
 	Metrics *metrics.Registry
 	History *history.Recorder
@@ -68,7 +73,7 @@ type openPath struct {
 // needsToken reports whether x needs a token. A DELETE always does, so an anonymous caller cannot cancel someone else's operation.
 func (o *openPath) needsToken(x *exchange) bool {
 	standbyNeedsToken := x.forwarded && header(x.r, guardedHeader) != ""
-	return !o.public || standbyNeedsToken || x.r.Method == http.MethodDelete
+	return !o.public || standbyNeedsToken || x.exposed || x.r.Method == http.MethodDelete
 }
 
 // matchOpenPath returns the openPath that matches x, or nil.
@@ -88,6 +93,7 @@ func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 		config.Bodies = NewBodies(0)
 	}
 	config.EventWait = cmp.Or(config.EventWait, eventWait)
+	config.NoSetup = config.NoSetup || config.Exposed
 
 	h := &Handler{
 		node:     n,
@@ -115,6 +121,9 @@ func (h *Handler) localPaths() map[string]http.HandlerFunc {
 		for _, path := range []string{"sys/init", "sys/unseal"} {
 			paths[path] = h.refuseSetup(paths[path])
 		}
+	}
+	if h.config.Exposed {
+		paths["sys/storage/raft/join"] = h.refuseSetup(h.serveJoin)
 	}
 	h.addPublicInspection(paths)
 	return paths
@@ -173,7 +182,12 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 		}
 	}
 	defer ctx.release()
-	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded, repeated: forwarded && header(r, repeatedHeader) != ""}
+
+	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded, exposed: h.config.Exposed}
+	if forwarded {
+		x.repeated = header(r, repeatedHeader) != ""
+		x.exposed = header(r, exposedHeader) != ""
+	}
 	if h.belongsInHistory(x) {
 		x.recorder.ResponseWriter, x.w = w, &x.recorder
 		defer h.observe(x, start)

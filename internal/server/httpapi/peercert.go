@@ -19,6 +19,9 @@ const (
 // peer are the certificates that the client has shown, its own first: it has
 // proved in the handshake, here or at the node which forwards, that it holds its key.
 func (x *exchange) peer() []*x509.Certificate {
+	if x.exposed { // the certificate is the proxy's, and must not log its clients in
+		return nil
+	}
 	if !x.forwarded {
 		if x.r.TLS == nil {
 			return nil

@@ -121,9 +121,10 @@ func shareSource(r *http.Request) string {
 	return cluster.Source(at.Addr()).String()
 }
 
-var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests (disable_unseal_endpoints): use another listener of this server")
+var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests, because it has "+
+	"public_address or disable_unseal_endpoints: use another listener of this server")
 
-// refuseSetup answers for sys/init and sys/unseal where the listener does not serve them.
+// refuseSetup refuses writes to a path that sets up or unseals the node.
 func (h *Handler) refuseSetup(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if isWrite(r.Method) {

@@ -62,7 +62,7 @@ func (h *Handler) writeSealStatus(w http.ResponseWriter, warnings ...string) {
 	st := h.node.State()
 	out := sys.SealStatus{Type: st.SealType, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
 		Nonce: st.Nonce, Version: sys.APIVersion, Strongroom: st.Version, BuildDate: st.BuildDate, Migration: st.Migration, RecoverySeal: st.Recovery,
-		StorageType: st.StorageType, Trial: st.Trial, Removed: h.node.Membership.Departure.Removed()}
+		StorageType: st.StorageType, Trial: st.Trial, Removed: h.node.Membership.Departure.Removed(), PublicAddress: h.config.PublicAddress}
 	if st.Notice != nil {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
 	} else if !st.Initialized && h.node.Joiner.PeerHasData() && h.node.Restorer.Status() == nil {

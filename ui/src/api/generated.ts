@@ -3527,6 +3527,8 @@ export interface components {
             nonce: string;
             /** @description Number of key shares submitted so far. */
             progress: number;
+            /** @description URL at which people reach the cluster. Omitted if no listener has public_address. */
+            public_address?: string;
             recovery_seal: boolean;
             recovery_seal_type?: string;
             removed_from_cluster: boolean;
