@@ -347,6 +347,22 @@ server:
   # Requests and limits of the server's container. A request of 256Mi and 250m is a good start.
   resources: {}
 
+  # With recommended=true, publishes the API and web UI through K3s' Traefik. See docs/guides/expose.md.
+  expose:
+    # Such as vault.example.com.
+    host: ""
+    # The Secret with that host's certificate. Default: NAME-public-tls.
+    secretName: ""
+    # With a name, cert-manager issues the certificate.
+    issuerRef:
+      name: ""
+      kind: ClusterIssuer
+      group: cert-manager.io
+    # The networks that may connect, such as 192.168.1.0/24. An empty list allows all.
+    sourceRanges: []
+    # Confirms that Traefik sees each client's address. sourceRanges needs that if the chart cannot check it, as in Argo CD.
+    traefikSeesClients: false
+
   # Exposes the servers through an Ingress. On OpenShift, use route.
   ingress:
     enabled: false

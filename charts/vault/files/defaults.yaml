@@ -199,6 +199,15 @@ server:
     devRootToken: root
     enabled: false
   enabled: '-'
+  expose:
+    host: ""
+    issuerRef:
+      group: cert-manager.io
+      kind: ClusterIssuer
+      name: ""
+    secretName: ""
+    sourceRanges: []
+    traefikSeesClients: false
   extraArgs: ""
   extraContainers: null
   extraEnvironmentVars: {}

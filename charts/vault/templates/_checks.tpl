@@ -16,6 +16,7 @@
 {{- include "vault.restore.checks" . -}}
 {{- include "vault.seals.checks" . -}}
 {{- include "vault.trial.checks" . -}}
+{{- include "vault.expose.checks" . -}}
 {{- if and $server.tls.enabled (eq (include "vault.mode" .) "dev") -}}
   {{- fail "server.tls.enabled: development mode supports only plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
 {{- end -}}

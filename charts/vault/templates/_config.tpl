@@ -61,6 +61,9 @@
 {{- if .root.Values.recommended -}}
   {{- $config = printf "%s\n\n%s" $config (include "vault.recommended.hcl" (dict "config" $config "root" .root)) -}}
 {{- end -}}
+{{- if include "vault.expose.on" .root -}}
+  {{- $config = printf "%s\n\n%s" $config (include "vault.expose.hcl" .root) -}}
+{{- end -}}
 {{- if not (regexMatch "(?m)^[ \\t]*disable_mlock\\b" $config) -}}
   {{- $config = printf "%s\ndisable_mlock = true" $config | trim -}}
 {{- end -}}

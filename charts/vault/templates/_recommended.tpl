@@ -97,7 +97,10 @@ heartbeat {
 {{- end }}
 {{- end -}}
 
-{{/* The user's values, as flags for the kit. It omits those that select a version, a trial or an older snapshot. */}}
+{{/*
+The user's values, as flags for the kit. It omits those that select a version, a trial or an older snapshot.
+It also omits server.expose, so that a recovery does not depend on Traefik or cert-manager.
+*/}}
 {{- define "vault.recommended.flags" -}}
 {{- $defaults := mergeOverwrite (.Files.Get "files/defaults.yaml" | fromYaml) (dict "server" (include "vault.recommended.values" . | fromYaml)) -}}
 {{- /* A new cluster has no imported images, so the kit must not name one. */ -}}
@@ -110,7 +113,7 @@ heartbeat {
 {{- $path := (splitn " " 2 .)._1 -}}
 {{- $value := $values -}}
 {{- range splitList "." $path }}{{ if kindIs "map" $value }}{{ $value = index $value . }}{{ end }}{{ end -}}
-{{- if not (or (kindIs "invalid" $value) (regexMatch "mage\\.tag$|^server\\.(takeover|trial|restore\\.(at|url))$" $path)) }} \
+{{- if not (or (kindIs "invalid" $value) (regexMatch "mage\\.tag$|^server\\.(takeover|trial|expose\\..*|restore\\.(at|url))$" $path)) }} \
 #     --set-json '{{ print $path "=" (toRawJson $value) | replace "'" "'\\''" }}'
 {{- end -}}
 {{- end -}}
@@ -154,6 +157,11 @@ heartbeat {
 #   {{ $exec }} login -method=userpass username=admin
 #   {{ $exec }} operator doctor
 #
+{{- with .Values.server.expose.host }}
+# Then set server.expose.host={{ . }} again, as in docs/guides/expose.md.
+# Passkeys for that address do not work before.
+#
+{{- end }}
 # If they stay empty or sealed, do not initialize them. Look for a typo below,
 # apply this file again, and wait two minutes. Without a working UNSEAL_KEY,
 # enter key shares in each pod with "vault operator unseal".

@@ -103,6 +103,9 @@ server.hostNetwork: global.openshift is true
 {{- else }}
 server.route.enabled server.serviceCA.enabled: global.openshift is false
 {{- end }}
+{{- if not .Values.server.expose.host }}
+server.expose: server.expose.host is not set
+{{- end }}
 {{- if not .Values.server.networkPolicy.enabled }}
 server.networkPolicy.ingress server.networkPolicy.egress: server.networkPolicy.enabled is false
 {{- end }}

@@ -19,6 +19,16 @@ spec:
     {{- with $policy.ingress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+    {{- if include "vault.expose.on" . }}
+    - from:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: traefik
+      ports:
+        - port: {{ include "vault.expose.port" . }}
+          protocol: TCP
+    {{- end }}
     # The servers among themselves, whatever else is allowed.
     - from:
         - podSelector:

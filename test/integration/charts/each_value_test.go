@@ -36,7 +36,8 @@ func testEachValue(t *testing.T, c chart, switches string, extra map[string]stri
 	defaults, outcomes := map[string]any{}, documentedValues(t, c)
 	leaves(c.defaults(t), "", func(path string, value any) {
 		defaults[path] = value
-		if _, listed := outcomes[path]; !listed && !slices.Contains(testedElsewhere, path) {
+		isElsewhere := slices.Contains(testedElsewhere, path) || strings.HasPrefix(path, "server.expose.") // see TestVaultExpose
+		if _, listed := outcomes[path]; !listed && !isElsewhere {
 			outcomes[path] = "work"
 		}
 	})

@@ -65,7 +65,6 @@ func TestPage(t *testing.T) {
 	}
 	t.Run("Flux", func(t *testing.T) { testFlux(t, k, p, releases) })
 	t.Run("Longhorn", func(t *testing.T) { testStorageClass(t, k, releases[0].with(p.values...)) })
-	t.Run("Traefik", func(t *testing.T) { testTraefik(t, k, releases[0].with(p.values...)) })
 }
 
 // release is a chart with its values.

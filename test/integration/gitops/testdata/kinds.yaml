@@ -46,18 +46,3 @@
     path: string
     prune: boolean
     wait: boolean
-- apiVersion: traefik.io/v1alpha1
-  kind: ServersTransport
-  plural: serverstransports
-  spec: {serverName: string, rootCAsSecrets: [string]}
-
-# Traefik starts only if it can watch all of its kinds.
-- {apiVersion: traefik.io/v1alpha1, kind: IngressRoute, plural: ingressroutes, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: IngressRouteTCP, plural: ingressroutetcps, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: IngressRouteUDP, plural: ingressrouteudps, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: Middleware, plural: middlewares, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: MiddlewareTCP, plural: middlewaretcps, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: ServersTransportTCP, plural: serverstransporttcps, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: TLSOption, plural: tlsoptions, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: TLSStore, plural: tlsstores, spec: {}}
-- {apiVersion: traefik.io/v1alpha1, kind: TraefikService, plural: traefikservices, spec: {}}
