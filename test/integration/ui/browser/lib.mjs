@@ -19,7 +19,7 @@ if (shots) mkdirSync(shots, { recursive: true })
 // It heeds only the last --disable-features, which is this one.
 const switchedOff = ['ScriptStreaming', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose', 'HttpsUpgrades', 'HttpsFirstBalancedModeAutoEnable',
   'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'AvoidCorsURLLoaderRestartOnRedirect', 'TcpPortRandomizationWin', 'OptimizationHints',
-  'NetworkTimeServiceQuerying', 'AimEnabled', 'PreconnectToSearch', 'msForceBrowserSignIn', 'msEdgeUpdateLaunchServicesPreferredVersion']
+  'NetworkTimeServiceQuerying', 'AimEnabled', 'PreconnectToSearch', 'msForceBrowserSignIn', 'msEdgeUpdateLaunchServicesPreferredVersion', 'SuppressFullscreenFromUnfocusedView']
 // One process for all pages: what one has compiled is there for the next. V8 optimizes no code: pages live too briefly to gain from that.
 const launched = ['--no-sandbox', '--disable-dev-shm-usage', '--renderer-process-limit=1', '--js-flags=--no-opt,--no-maglev', '--disable-features=' + switchedOff]
 export const browser = await chromium.launch({ executablePath: process.env.SHELL_OF_CHROMIUM, args: launched })
@@ -111,6 +111,16 @@ export async function holding(home, url, use) {
     executablePath: process.env.CHROMIUM, args: launched, env: { ...process.env, HOME: home }, viewport: { width: 1280, height: 820 }, ignoreHTTPSErrors: true, reducedMotion: 'reduce',
   })
   try { await use(await watched(context, url)) } finally { await context.close() }
+}
+
+/** A page of another computer, which reaches the server through `proxy` and trusts the CAs in `home`. `use` is called with it. */
+export async function elsewhere({ home, proxy }, url, use) {
+  const own = await chromium.launch({ executablePath: process.env.CHROMIUM, args: launched, env: { ...process.env, HOME: home }, proxy: { server: proxy } })
+  try {
+    await use(await watched(await own.newContext({ viewport: { width: 1280, height: 820 }, reducedMotion: 'reduce' }), url))
+  } finally {
+    await own.close()
+  }
 }
 
 async function watched(context, url, clock = false, prepare = async () => {}) {

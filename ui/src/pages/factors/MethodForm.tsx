@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { perform, writeFields } from '../../api/client'
 import type { MfaapiMethodInfo } from '../../api/generated'
 import { reread } from '../../api/records'
+import { useAddress } from '../../api/useAddress'
 import { Dialog, Select, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
 import { current, Fields } from '../../kit/SchemaForm'
@@ -17,11 +18,12 @@ export function MethodForm({ method, onClose }: { method?: MfaapiMethodInfo; onC
   const client = useQueryClient()
   const [type, choose] = useState<string>(method?.type ?? 'webauthn')
   const edits = useEdits()
+  const address = useAddress()
   const at = `identity/mfa/method/${type}`
   const had = method
     ? { ...method, method_name: method.name }
     : type === 'webauthn'
-      ? { origins: [location.origin] }
+      ? { origins: [address] }
       : { issuer: 'Strongroom', enable_self_enrollment: true }
   const skip = ['method_id', ...(method ? ['relying_party_id'] : [])]
   return (

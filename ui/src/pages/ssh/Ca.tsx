@@ -4,6 +4,7 @@ import { raw, remove } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import type { Confirmed } from '../../api/permits'
 import { useMay, useNamespace } from '../../api/queries'
+import { useAddress } from '../../api/useAddress'
 import { Button, Confirm, TextField, toast } from '../../kit'
 import { Card, Loaded, Snippet } from '../../kit/parts'
 import { engineKey } from '../engines/records'
@@ -29,6 +30,7 @@ export function Ca({ mount }: { mount: string }) {
 
 function Trust({ mount, publicKey }: { mount: string; publicKey: string }) {
   const namespace = useNamespace()
+  const address = useAddress()
   const [hosts, setHosts] = useState('')
   const patterns = hosts.split(/[\s,]+/).filter(Boolean)
   return (
@@ -37,7 +39,7 @@ function Trust({ mount, publicKey }: { mount: string; publicKey: string }) {
         <Snippet title="Public key of the CA" text={publicKey} plain />
       </Card>
       <Card title="Let users log in" about="Do this on each host, as root. Then reload sshd.">
-        <Snippet title="Download the key" text={downloadCa(location.origin, namespace, mount)} />
+        <Snippet title="Download the key" text={downloadCa(address, namespace, mount)} />
         <Snippet title="Add to sshd_config" text={`TrustedUserCAKeys ${trustedKeysFile}`} />
       </Card>
       <Card title="Recognize hosts" about="If this CA signs a host’s key, SSH clients can trust that host without asking the user to confirm a fingerprint.">

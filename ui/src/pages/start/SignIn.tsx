@@ -9,7 +9,7 @@ import { type Identity, session } from '../../api/session'
 import { Button, Check, Note, Problem, SecretField, Select, TextArea, TextField } from '../../kit'
 import { idleChoices, idleMinutes, setIdleMinutes } from '../../shell/idle'
 import { Waiting } from '../../shell/Waiting'
-import { type Kind, other, shown, token, usual, type Way } from './methods'
+import { invitedWay, type Kind, other, shown, token, usual, type Way } from './methods'
 import { oidcLogin } from './oidc'
 import { useSecondFactor } from './SecondFactor'
 
@@ -23,9 +23,10 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const [namespace, setNamespace] = useState(locked ? locked.home : page) // where to sign in: a page that waits keeps its own
   const [typed, setTyped] = useState(namespace)
   const [parent = ''] = parentsOf(namespace)
-  const { data: offered, isPending } = useQuery({ ...shown(namespace), retry: false })
+  const { data: listed = [], isPending } = useQuery({ ...shown(namespace), retry: false })
   const [last, lastKind] = (localStorage.getItem(lastMethod) ?? '').split(' ')
-  const [chosen, choose] = useState(() => new URLSearchParams(location.search).get('with')?.replace(/\/+$/, '') ?? last)
+  const [linked] = useState(() => new URLSearchParams(location.search).get('with')?.replace(/\/+$/, ''))
+  const [chosen, choose] = useState(linked ?? last)
   const [kind, setKind] = useState(usual.find((w) => w.kind === lastKind)?.kind ?? 'userpass')
   const [mount, setMount] = useState<string>()
   const [values, setValues] = useState<Record<string, string>>({})
@@ -37,11 +38,12 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const [prove, secondFactor] = useSecondFactor()
   const pending = usePendingToken()
 
-  const ways = offered?.length
+  const offered = listed.some((w) => w.value === linked) ? listed : [...invitedWay(linked ?? ''), ...listed]
+  const ways = offered.length
     ? [...offered, token, { value: other, label: 'Another method', kind, mount: usual.find((w) => w.kind === kind)?.mount ?? kind }]
     : [token, ...usual]
   const way = ways.find((w) => w.value === chosen) ?? ways[0] ?? token
-  const anywhere = way.value === other || (!offered?.length && way !== token) // its path is the reader's to say
+  const anywhere = way.value === other || (!offered.length && way !== token) // its path is the reader's to say
   const set = (name: string) => (value: string) => {
     choose(way.value) // a list of methods that loads late must not replace the field
     setValues((v) => ({ ...v, [name]: value }))

@@ -33,6 +33,15 @@ export const usual: Way[] = Object.entries(kinds)
   .filter(([kind]) => possible(kind))
   .map(([kind, label]) => ({ value: kind, label, kind: kind as Kind, mount: kind }))
 
+/** The way that an invitation links to, such as "userpass@staff". Its mount need not be listed. */
+export function invitedWay(value: string): Way[] {
+  const mount = value.match(/^userpass@(.+)$/)?.[1]
+  if (!mount || mount.split('/').some((part) => ['', '.', '..'].includes(part))) return []
+  return [{ value, label: labelOf('userpass', mount), kind: 'userpass', mount }]
+}
+
+const labelOf = (kind: Exclude<Kind, 'token'>, mount: string) => (mount === kind ? kinds[kind] : `${kinds[kind]} (${mount})`)
+
 /** The methods that the namespace shows to everyone: those tuned to listing_visibility=unauth, each as its description says. */
 export const shown = (namespace: string) =>
   queryOptions({
@@ -46,7 +55,7 @@ export const shown = (namespace: string) =>
           const kind = m.type as Exclude<Kind, 'token'>
           return {
             value: `${kind}@${mount}`,
-            label: m.description ? `${m.description} (${mount})` : mount === kind ? kinds[kind] : `${kinds[kind]} (${mount})`,
+            label: m.description ? `${m.description} (${mount})` : labelOf(kind, mount),
             kind,
             mount,
           }
