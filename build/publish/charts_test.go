@@ -40,9 +40,9 @@ func TestChartsNamePushedImages(t *testing.T) {
 	} {
 		pushed := f.prefix + "/" + c.image
 		for setting, want := range map[string]string{
-			"pullPolicy=Always":                       pushed + ":" + newer,
-			"repository=null":                         pushed + ":" + newer,
-			"tag=" + older:                            pushed + ":" + older,
+			"pullPolicy=Always": pushed + ":" + newer,
+			"repository=null":   pushed + ":" + newer,
+			"tag=" + older:      pushed + ":" + older,
 			"repository=docker.io/library/" + c.image: "docker.io/library/" + c.image + ":" + newer,
 		} {
 			expectImage(t, f.helm(t, "template", c.chart, f.chart(c.chart), "--set", c.components, "--set", c.value+"."+setting), want)
