@@ -53,6 +53,9 @@ func readData(ctx context.Context, req *engine.Request) (*engine.Response, error
 		if data, err = s.load(ctx, n); err != nil {
 			return nil, err
 		}
+		if data, err = selectKey(req, data); err != nil {
+			return nil, err
+		}
 		req.SecretRead = engine.SecretRead{Name: s.path, Version: s.storageVersion}
 	}
 

@@ -25,6 +25,7 @@ func (plain) Routes() []engine.Route {
 			{Name: "path", Type: engine.Any, Help: "Path of the secret, or of the folder to list."},
 			{Name: "after", Type: engine.Any, Help: "For LIST and SCAN, return only the names after this one."},
 			{Name: "limit", Type: engine.Any, Help: "For LIST and SCAN, the maximum number of names to return."},
+			onlyKeyField(),
 		},
 		Answers:  engine.Answers{engine.Read: map[string]any{}, engine.List: engine.Keys{}, engine.Scan: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		FreeForm: true,
@@ -45,10 +46,16 @@ func readPlain(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	if len(e.Value) == 0 || e.Value[0] != '{' {
 		return nil, errors.New("kv: the secret was written by version 2 of the engine; tune the mount to version=2 again")
 	}
+
+	data, err := selectKey(req, e.Value)
+	if err != nil {
+		return nil, err
+	}
+
 	req.SecretRead = engine.SecretRead{Name: path, Version: e.Version}
 	return &engine.Response{
-		Data:  json.RawMessage(e.Value),
-		Lease: &engine.Lease{TTL: refresh(e.Value, req.Mount.DefaultTTL)},
+		Data:  json.RawMessage(data),
+		Lease: &engine.Lease{TTL: refresh(data, req.Mount.DefaultTTL)},
 	}, nil
 }
 

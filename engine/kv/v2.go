@@ -44,6 +44,7 @@ func (versioned) Routes() []engine.Route {
 			Path: "data/{path...}", Help: "The versioned data of a secret." + engine.Replaces,
 			Fields: []engine.Field{path, version,
 				{Name: "exclude_custom_metadata", Type: engine.Bool, Help: "For a read, omit the custom metadata, as when you wrap the response for someone else."},
+				onlyKeyField(),
 				{Name: "data", Type: engine.Object, Help: "The secret, as a JSON object. PATCH merges this object into the current version (RFC 7396)."},
 				{Name: "options", Type: engine.Object, Help: `If "cas" is set, the write succeeds only if "cas" equals the current version number. If "cas" is 0, the write succeeds only if the secret has no versions.`}},
 			Answers: engine.Answers{engine.Read: Secret{}, engine.Update: Written{}, engine.Patch: Written{}, engine.Delete: engine.Nothing{}, engine.List: engine.Never{}},

@@ -90,7 +90,7 @@ func TestParameterRulesCoverEveryRoute(t *testing.T) {
 				if rule == "allowed_parameters" && o.method == "LIST" && slices.Contains([]string{"after", "limit", "exclude_deleted", "allowed_client_id"}, name) {
 					continue // they only omit names, so they need no entry
 				}
-				if rule == "allowed_parameters" && o.method == "GET" && name == "exclude_custom_metadata" {
+				if rule == "allowed_parameters" && o.method == "GET" && slices.Contains([]string{"exclude_custom_metadata", "only_key"}, name) {
 					continue // likewise
 				}
 				for encoding, w := range s.sendEveryWay(o, token, map[string]any{name: "1"}) {

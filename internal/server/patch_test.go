@@ -31,7 +31,7 @@ func patchCases() map[string]patchCase {
 		"secret/metadata/x": {"secret/metadata/x", `{"max_versions":3,"delete_version_after":"1h","rotate_after":"1h","expires_at":"2999-01-01","custom_metadata":{"a":"b"}}`,
 			[]string{"after", "limit", "exclude_deleted"}},
 		"sys/namespaces/x": {"sys/namespaces/x", `{"custom_metadata":{"a":"b"}}`, []string{"force"}},
-		"secret/data/x":    {"secret/metadata/x", `{}`, []string{"data", "options", "version", "exclude_custom_metadata"}}, // see TestPatchMergesMaps
+		"secret/data/x":    {"secret/metadata/x", `{}`, []string{"data", "options", "version", "exclude_custom_metadata", "only_key"}}, // see TestPatchMergesMaps
 	}
 }
 

@@ -33,7 +33,8 @@ func (v *visit) parameters() map[string]policy.Param {
 		omitsNames := v.req.Operation.Lists() && narrowsList(v, name)
 		selectsSnapshot := name == "read_snapshot_id" && v.req.Snapshot.ID != ""
 		omitsMetadata := name == "exclude_custom_metadata" && v.req.Operation == engine.Read && pluginOf(v) == nil
-		p.Narrows = omitsNames || omitsMetadata || selectsSnapshot
+		omitsKeys := name == "only_key" && v.req.Operation == engine.Read && pluginOf(v) == nil
+		p.Narrows = omitsNames || omitsMetadata || omitsKeys || selectsSnapshot
 		out[name] = p
 	}
 

@@ -143,12 +143,17 @@ func wrap(ctx context.Context, v *visit, out *Response) (*Response, error) {
 		c.wrapped, c.tokens, c.wrapperID = new(*out), v.Realm.Tokens, t.ID
 	}
 	out.WrapInfo = &call.WrapInfo{Token: raw, Accessor: t.Accessor, TTL: time.Duration(t.TTL) * time.Second, Created: t.CreatedAt().UTC(), Path: t.Path,
-		WrappedAccessor: out.Accessor}
+		WrappedAccessor: out.Accessor, SingleKey: readsSingleKey(v)}
 	if out.Auth != nil {
 		out.WrapInfo.WrappedAccessor = out.Auth.Token.Accessor
 	}
 	out.Response, out.Empty, out.Auth = engine.Response{Warnings: warnings}, false, nil
 	return out, nil
+}
+
+// readsSingleKey reports whether v reads one key of a KV secret. A plugin might give the parameter another meaning.
+func readsSingleKey(v *visit) bool {
+	return v.req.Operation == engine.Read && pluginOf(v) == nil && v.engReq.Data.Has("only_key")
 }
 
 // mayWrap holds the wrapping that the request asks for to what the caller's

@@ -64,6 +64,7 @@ type WrapInfo struct {
 	CreationTime    string `json:"creation_time"`
 	CreationPath    string `json:"creation_path"`
 	WrappedAccessor string `json:"wrapped_accessor,omitempty"`
+	SingleKey       bool   `json:"single_key,omitempty" help:"The wrapped secret contains only the key that only_key named."`
 }
 
 // Refusal is the answer to what was not done.

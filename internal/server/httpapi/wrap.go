@@ -39,5 +39,5 @@ func wrapObject(w *call.WrapInfo) any {
 		return nil
 	}
 	return openapi.WrapInfo{Token: w.Token, Accessor: w.Accessor, TTL: int64(w.TTL / time.Second),
-		CreationTime: w.Created.Format(time.RFC3339Nano), CreationPath: w.Path, WrappedAccessor: w.WrappedAccessor}
+		CreationTime: w.Created.Format(time.RFC3339Nano), CreationPath: w.Path, WrappedAccessor: w.WrappedAccessor, SingleKey: w.SingleKey}
 }

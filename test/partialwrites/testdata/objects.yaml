@@ -191,7 +191,7 @@ objects:
     after: [{post: secret/metadata/$NAME, body: {custom_metadata: {a: b}}}]
     values: {data.a: [a, b], data.b: [c, d]}
     volatile: metadata.version metadata.created_time
-    fixed: {exclude_custom_metadata options version: &option It applies to one request and is not stored.}
+    fixed: {exclude_custom_metadata only_key options version: &option It applies to one request and is not stored.}
 
   - path: secret/metadata/$NAME
     values: {expires_at: ["2100-01-01", "2100-01-02"]}

@@ -3939,6 +3939,8 @@ export interface components {
             accessor: string;
             creation_path: string;
             creation_time: string;
+            /** @description The wrapped secret contains only the key that only_key named. */
+            single_key?: boolean;
             token: string;
             /** @description In seconds. */
             ttl: number;
@@ -5483,6 +5485,7 @@ export interface components {
                         [key: string]: unknown;
                     };
                     exclude_custom_metadata?: boolean;
+                    only_key?: unknown;
                     options?: {
                         [key: string]: unknown;
                     };
@@ -5528,6 +5531,7 @@ export interface components {
                 takes: {
                     after?: unknown;
                     limit?: unknown;
+                    only_key?: unknown;
                 };
             };
             "ldap/config": {
