@@ -15,9 +15,11 @@ import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pkiRights from './pki-rights.mjs'
 import * as reports from './reports.mjs'
+import * as rowKeys from './row-keys.mjs'
 import * as secretValues from './secret-values.mjs'
 import * as secrets from './secrets.mjs'
 import * as setup from './setup.mjs'
+import * as shareKey from './share-key.mjs'
 import * as stalePages from './stale-pages.mjs'
 import { runSteps } from './steps.mjs'
 
@@ -69,6 +71,7 @@ const parts = {
     ['people: a reset before the rights have loaded', people.lateRights],
     ['promises: an editor', dialogClaims.editor],
     ['promises: share once', dialogClaims.share],
+    ['promises: share one key', shareKey.onlyThatKey],
     ['promises: reset, block and remove a person', dialogClaims.person],
     ['promises: revocations', dialogClaims.revocations],
     ['promises: deleted keys and versions', dialogClaims.copies],
@@ -78,6 +81,7 @@ const parts = {
     ['lists: details and selection', folderList.selection],
     ['compare: few rights and concurrent changes', compare.guards],
     ['a row keeps its input', secretValues.keepInput],
+    ['row keys: no overwrite', rowKeys.guards],
     ['a replaced version is not deleted', secretValues.replacedVersion],
     ['edit a row without versions', secretValues.editUnversioned],
     ['pki: transit confirms what cannot be undone', pkiRights.transitSettings],

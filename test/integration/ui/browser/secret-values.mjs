@@ -28,7 +28,7 @@ export async function editValue(page, key, value) {
 }
 
 /** A step that runs with a KV mount at rows/. */
-const withMount = (version, step) => async () => {
+export const withMount = (version, step) => async () => {
   await api('POST', 'sys/mounts/rows', { type: 'kv', options: { version } })
   try {
     await step()

@@ -38,6 +38,7 @@ import * as quotas from './quotas.mjs'
 import * as recover from './recover.mjs'
 import * as reports from './reports.mjs'
 import * as roleKeys from './role-keys.mjs'
+import * as rowKeys from './row-keys.mjs'
 import * as seals from './seals.mjs'
 import * as search from './search.mjs'
 import * as searchTasks from './search-tasks.mjs'
@@ -46,6 +47,7 @@ import * as secretValues from './secret-values.mjs'
 import * as secrets from './secrets.mjs'
 import * as setup from './setup.mjs'
 import * as setupVariants from './setup-variants.mjs'
+import * as shareKey from './share-key.mjs'
 import * as shownOnce from './shown-once.mjs'
 import * as signin from './signin.mjs'
 import * as smallScreen from './small-screen.mjs'
@@ -244,6 +246,11 @@ const parts = {
     ['compare: folders', compare.folders],
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
     ['edit a value in its row', secretValues.editInRow],
+    ['row keys: add and remove', rowKeys.addAndRemove],
+    ['row keys: without versions', rowKeys.unversioned],
+    ['row keys: generate a value', rowKeys.generate],
+    ['share one key: without versions', shareKey.unversioned],
+    ['share one key: the recipient', shareKey.recipient],
     ['authors and changed keys', secretValues.history],
     ['readers: one row each', secretReaders.oneRowEach],
     ['readers: in a namespace, and incomplete', secretReaders.inNamespace],

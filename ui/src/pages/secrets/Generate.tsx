@@ -1,9 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
 import { list, read } from '../../api/client'
+import { allows, capabilities } from '../../api/queries'
 import { Menu, toast } from '../../kit'
 
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 const length = 32
+const generatePath = (policy: string) => `sys/policies/password/${policy}/generate` as const
 
 /** A random text. Bytes that would favour some letters are left out. */
 export function random(): string {
@@ -15,23 +18,29 @@ export function random(): string {
   return text
 }
 
-/** Makes a value: at random, or as a password policy of the server says. */
-export function Generate({ label, onMake }: { label: string; onMake: (value: string) => void }) {
+/** Makes a value: at random, or as a password policy of the server says. With `children`, it is a small button with that text. */
+export function Generate({ label, onMake, children }: { label: string; onMake: (value: string) => void; children?: ReactNode }) {
   const { data: policies = [] } = useQuery({
     queryKey: ['passwords', 'offered'],
     staleTime: 60_000,
     queryFn: ({ signal }) => list('sys/policies/password', { signal }).catch(() => []),
   })
+  const { data: granted } = useQuery({ ...capabilities(policies.map(generatePath)), enabled: policies.length > 0 })
+  const usable = policies.filter((policy) => allows(granted?.[generatePath(policy)], 'read'))
   const by = async (policy: string) => {
     try {
-      onMake((await read(`sys/policies/password/${policy}/generate`)).data.password)
+      onMake((await read(generatePath(policy))).data.password)
     } catch (e) {
       toast((e as Error).message, 'bad')
     }
   }
   const entries = [
     { label: `Generate ${length} letters and digits`, icon: 'refresh' as const, run: () => onMake(random()) },
-    ...policies.map((p) => ({ label: `Generate with the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
+    ...usable.map((p) => ({ label: `Generate with the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
   ]
-  return <Menu label={label} entries={entries} />
+  return (
+    <Menu label={label} entries={entries} small={!!children}>
+      {children}
+    </Menu>
+  )
 }

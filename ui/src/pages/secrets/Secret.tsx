@@ -16,20 +16,24 @@ import { ReadBy } from '../kubernetes/ReadBy'
 import { RecoverLink, useMayRecover } from '../recover/RecoverLink'
 import { AccessTab } from './AccessTab'
 import { Crumbs } from './Crumbs'
-import { at, type Kv, removeAll, removeLatest, removeVersion, undelete, useAddress } from './kv'
+import { at, type Data, type Kv, removeAll, removeLatest, removeVersion, undelete, useAddress } from './kv'
 import { MetadataTab } from './MetadataTab'
 import { OtherEngine } from './OtherEngine'
+import { RemoveKey } from './RemoveKey'
 import { seen } from './recent'
 import { Share } from './Share'
 import { Transfer } from './Transfer'
 import { useSecretPage } from './useSecretPage'
 import { useVersionCheck, type VersionId, versionIn } from './useVersionCheck'
-import { type ValueEdit, ValueEditor } from './ValueEditor'
+import { ValueEditor } from './ValueEditor'
 import { Values } from './Values'
 import { Versions } from './Versions'
 import './secrets.css'
 
 const Use = lazy(() => import('../connect/Use'))
+
+/** A change in a row. `start` is the secret when it began. */
+type RowEdit = { start: Data } & ({ kind: 'add'; key?: undefined } | { kind: 'change'; key: string; isShown: boolean } | { kind: 'remove'; key: string })
 
 /** One secret. */
 export default function Secret() {
@@ -67,16 +71,12 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   }, [data?.data, kv, path])
 
   // An open editor keeps its rows, even if a refetch finds the secret changed or deleted.
-  const [edit, setEdit] = useState<ValueEdit>()
+  const [edit, setEdit] = useState<RowEdit>()
   const values = edit ? edit.start : data?.data
   const mayUpdate = useMay(paths.data, 'update')
   const mayPatch = useMay(kv.v2 ? paths.data : '', 'patch')
   const mayChange = mayUpdate || mayPatch
   const isEditable = mayChange && version === undefined
-
-  const startEdit = (key: string) => {
-    if (data?.data) setEdit({ key, start: data.data })
-  }
 
   // A slow save can finish after the user has opened the next editor.
   const closeEdit = () => setEdit((current) => (current === edit ? undefined : current))
@@ -95,14 +95,30 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
   // A confirmation keeps its version, even if a refetch finds another.
   const [deleting, setDeleting] = useState<VersionId>()
   const [destroying, setDestroying] = useState<VersionId>()
-  const [sharing, setSharing] = useState<typeof data>()
+  const [sharing, setSharing] = useState<{ chosen: NonNullable<typeof data>; key?: string }>()
   const shown = data ?? (meta && versionIn(meta))
 
   // The capability is not enough: a policy that requires wrapping refuses a plain read.
   const checkVersion = useVersionCheck(kv, path, { mayReadMetadata: !!meta && may(paths.meta, 'read') })
 
+  const mayShare = !!data?.data && may(paths.data, 'read')
+
+  const moreAboutKey = (start: Data, key: string): MenuEntry[] => {
+    const isRemovable = kv.v2 || Object.keys(start).length > 1 // KV 1 cannot store an empty secret
+    return [
+      ...(mayShare && !kv.own ? [{ label: 'Share this key once…', icon: 'share' as const, run: () => setSharing({ chosen: data, key }) }] : []),
+      ...(isEditable && isRemovable
+        ? [{ label: 'Remove this key…', icon: 'trash' as const, bad: true, run: () => setEdit({ kind: 'remove', key, start }) }]
+        : []),
+    ]
+  }
+
+  const editor = edit && edit.kind !== 'remove' && (
+    <ValueEditor kv={kv} path={path} name={edit.key} start={edit.start} isShown={edit.kind === 'change' && edit.isShown} onClose={closeEdit} />
+  )
+
   const more: MenuEntry[] = [
-    ...(data?.data && may(paths.data, 'read') ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing(data) }] : []),
+    ...(mayShare ? [{ label: 'Share once…', icon: 'share' as const, run: () => setSharing({ chosen: data }) }] : []),
     ...(data?.data && version === undefined && writes ? [{ label: 'Copy or move…', icon: 'copy' as const, run: () => setAsk('transfer') }] : []),
     ...(mayAudit
       ? [
@@ -204,8 +220,10 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                       <Values
                         data={values}
                         name={name}
-                        onEdit={isEditable ? startEdit : undefined}
-                        editing={edit && { key: edit.key, editor: <ValueEditor kv={kv} path={path} edit={edit} onClose={closeEdit} /> }}
+                        onEdit={isEditable ? (key, isShown) => setEdit({ kind: 'change', key, isShown, start: values }) : undefined}
+                        onAdd={isEditable ? () => setEdit({ kind: 'add', start: values }) : undefined}
+                        more={(key) => moreAboutKey(values, key)}
+                        editing={edit && { key: edit.key, row: editor }}
                       />
                     </Activity>
                   )}
@@ -273,7 +291,10 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
         />
       )}
       {ask === 'transfer' && <Transfer kv={kv} path={path} onClose={() => setAsk(undefined)} />}
-      {sharing && data && <Share kv={kv} path={path} chosen={sharing} checkVersion={checkVersion} onClose={() => setSharing(undefined)} />}
+      {edit?.kind === 'remove' && <RemoveKey kv={kv} path={path} name={edit.key} start={edit.start} onClose={closeEdit} />}
+      {sharing && data && (
+        <Share kv={kv} path={path} chosen={sharing.chosen} initialKey={sharing.key} checkVersion={checkVersion} onClose={() => setSharing(undefined)} />
+      )}
       {deleting && (
         <Confirm
           title="Delete the current version?"

@@ -1,23 +1,30 @@
 import { useState } from 'react'
 import type { WrapInfo } from '../../api/client'
 import { useNamespace } from '../../api/queries'
-import { Button, CopyButton, Dialog, Note, Problem, Select } from '../../kit'
+import { Button, CopyButton, Dialog, Name, Note, Problem, Select } from '../../kit'
 import { mayDiscard, ShownOnce } from '../../kit/leaving'
 import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
+import { visible } from '../../kit/visible'
+import { sortedKeys } from './data'
 import { type Kv, readSecret, type Secret, same, wrapSecret } from './kv'
+import { shareLink } from './shareLink'
 import type { VersionId } from './useVersionCheck'
 
 interface Props {
   kv: Kv
   path: string
   chosen: Secret
+  /** The key that is selected at first. Without it, the whole secret is. */
+  initialKey?: string
   checkVersion: (chosen: VersionId) => Promise<void>
   onClose: () => void
 }
 
-/** Hands a secret to someone by a link that works once. */
-export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
+/** Hands a secret, or one of its keys, to someone by a link that works once. */
+export function Share({ kv, path, chosen, initialKey, checkVersion, onClose }: Props) {
+  const keys = sortedKeys(chosen.data ?? {})
+  const [key, setKey] = useState(initialKey)
   const [ttl, setTtl] = useState('1800')
   const [wrapped, setWrapped] = useState<WrapInfo>()
   const [busy, setBusy] = useState(false)
@@ -34,7 +41,7 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
     setBusy(true)
     try {
       await checkUnchanged()
-      const result = await wrapSecret(kv, path, chosen.version, Number(ttl))
+      const result = await wrapSecret(kv, path, chosen.version, Number(ttl), key)
 
       // If a write came between the check and the wrap, the token is never shown.
       await checkUnchanged()
@@ -46,15 +53,27 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
   }
   const close = async () => (await mayDiscard()) && onClose()
   const namespace = useNamespace()
-  const link = `${location.origin}/ui/unwrap${namespace && `?${new URLSearchParams({ namespace })}`}#${wrapped?.token}`
+  const link = shareLink(wrapped?.token ?? '', namespace)
   return (
     <Dialog title="Share once" onClose={close}>
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a single-use link to this version and its path, without custom metadata. It stays valid even if you change or delete the secret. The
-            recipient does not need to sign in. If the link does not work, either it has expired or someone else has opened it.
+            {key === undefined
+              ? 'Creates a single-use link to this version and its path, without custom metadata.'
+              : 'Creates a single-use link to one key of this version and the secret’s path, without other keys or custom metadata.'}{' '}
+            It stays valid even if you change or delete the secret. The recipient does not need to sign in. If the link does not work, either it has expired or
+            someone else has opened it.
           </p>
+          {!kv.own && (
+            <Select
+              label="What to share"
+              value={String(key === undefined ? -1 : keys.indexOf(key))}
+              onChange={(index) => setKey(keys[Number(index)])}
+              disabled={busy}
+              options={[{ value: '-1', label: 'The whole secret' }, ...keys.map((name, index) => ({ value: String(index), label: `Only ${visible(name)}` }))]}
+            />
+          )}
           <Select
             label="Valid for"
             value={ttl}
@@ -79,6 +98,19 @@ export function Share({ kv, path, chosen, checkVersion, onClose }: Props) {
           <Note kind="good">
             The link works once, and expires in {seconds(wrapped.ttl)}. Send it over a trusted channel. The recipient must be able to reach this server.
           </Note>
+          <p className="break">
+            {key === undefined ? (
+              'It contains the whole secret.'
+            ) : (
+              <>
+                It contains only the key{' '}
+                <code>
+                  <Name>{key}</Name>
+                </code>
+                .
+              </>
+            )}
+          </p>
           <div className="snippet whole">
             <pre tabIndex={0} role="group" aria-label="Link">
               {link}

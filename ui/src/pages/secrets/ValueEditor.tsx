@@ -1,72 +1,114 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type KeyboardEvent, useEffect, useId, useRef, useState } from 'react'
+import { type KeyboardEvent, type SyntheticEvent, useEffect, useId, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
-import { capabilities } from '../../api/queries'
-import { Button, Problem, toast } from '../../kit'
+import { Button, Name, Problem, TextField, toast } from '../../kit'
+import { discreet } from '../../kit/inputs'
 import { Unsaved } from '../../kit/parts'
 import { Conflict } from './Conflict'
-import { at, type Data, type Kv, same } from './kv'
+import { sameAt } from './data'
+import { Generate } from './Generate'
+import { type Data, type Kv, same } from './kv'
+import { keyExists, newKeyProblem } from './newKey'
+import { looksLikeFile } from './paste'
 import type { Seen } from './saving'
-import { applyUpdate, SecretChanged, type Update, withKey } from './update'
+import { SecretChanged, type Update, withKey } from './update'
+import { useUpdate } from './useUpdate'
 import { decodeValue, encodeValue } from './valueText'
 import './valueEditor.css'
 
-/** The key being edited, and the secret when the edit began. Saving compares with that, whatever is fetched later. */
-export interface ValueEdit {
-  key: string
+interface Props {
+  kv: Kv
+  path: string
+  /** The key to edit. Without it, the user names a new key. */
+  name?: string
+  /** The secret when the edit began. Saving compares with that, whatever is fetched later. */
   start: Data
+  /** The user has revealed the value, so the editor starts with it. */
+  isShown?: boolean
+  onClose: () => void
 }
 
-/** Edits one value in its row. */
-export function ValueEditor({ kv, path, edit: { key, start }, onClose }: { kv: Kv; path: string; edit: ValueEdit; onClose: () => void }) {
-  const [initial] = useState(() => encodeValue(start[key]))
-  const [text, setText] = useState(initial.text)
+/** The cells of a row that changes a value or adds a key. The old value is not on the page until the user asks for it. */
+export function ValueEditor({ kv, path, name, start, isShown = false, onClose }: Props) {
+  const isNew = name === undefined
+  const [old] = useState(() => encodeValue(isNew ? '' : start[name]))
+  const [hidesOld, setHidesOld] = useState(!isNew && !isShown)
+  const [text, setText] = useState(hidesOld ? '' : old.text)
+  const [key, setKey] = useState(name ?? '')
+  const [keyProblem, setKeyProblem] = useState<string>()
   const [invalid, setInvalid] = useState('')
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
   const [conflict, setConflict] = useState<Seen>()
-  const client = useQueryClient()
-  const apiPath = at.data(kv, path)
-  const granted = useQuery(capabilities([apiPath])).data?.[apiPath]
+  const { base, apply } = useUpdate(kv, path, start)
   const wasSubmitted = useRef(false)
+  const keyField = useRef<HTMLInputElement>(null)
   const field = useRef<HTMLTextAreaElement>(null)
   const wasFocused = useRef(false)
   const hintId = useId()
 
-  const value = decodeValue(text, initial.encoding)
-  const update = withKey({ kv, path, from: start, granted }, key, value)
+  const value = decodeValue(text, old.encoding)
+  const update = withKey(base, key, value)
+  const keepsOld = hidesOld && text === ''
+  const isEdited = !keepsOld && text !== old.text
 
   useEffect(() => {
     if (wasFocused.current) return // effects run again when the user returns to this tab
     wasFocused.current = true
 
-    field.current?.focus()
-    if (!initial.text.includes('\n')) field.current?.select()
-  }, [initial])
+    const first = keyField.current ?? field.current
+    first?.focus()
+    if (!old.text.includes('\n')) first?.select()
+  }, [old])
+
+  const changeText = (next: string) => {
+    setText(next)
+    setInvalid('')
+  }
+
+  const fill = (next: string) => {
+    changeText(next)
+    requestAnimationFrame(() => field.current?.focus()) // an open menu keeps the focus
+  }
+
+  const showOld = () => {
+    setHidesOld(false)
+    fill(old.text)
+  }
+
+  const refuseKey = (reason: string) => {
+    setKeyProblem(reason)
+    requestAnimationFrame(() => keyField.current?.focus()) // an open dialog keeps the focus
+  }
 
   const save = async (change: Update) => {
-    const refetch = () => client.invalidateQueries({ queryKey: ['kv', kv.mount] })
     setBusy(true)
     setProblem(undefined)
 
     try {
-      await applyUpdate(change)
-      await refetch()
+      await apply(change)
       toast(`${path} saved.`)
       onClose()
     } catch (error) {
-      void refetch() // so that Cancel shows what is stored
       if (!(error instanceof SecretChanged) || !error.current.data) throw error
-      setConflict({ data: error.current.data, version: error.current.version })
+
+      const { data, version } = error.current
+      const isTaken = isNew && Object.hasOwn(data, key) && !sameAt(data, update.to, key)
+      setConflict(isTaken ? undefined : { data, version })
+      if (isTaken) refuseKey(keyExists)
     } finally {
       setBusy(false)
     }
   }
 
   const submit = () => {
+    if (keepsOld) return onClose()
+
+    const reason = isNew && newKeyProblem(start, key, text)
+    if (reason) return refuseKey(reason)
     if (value === undefined) return setInvalid('Enter JSON, such as 12, true or "text".')
+
     // After a lost response, the original value may no longer be stored.
-    if (!wasSubmitted.current && same(value, start[key])) return onClose()
+    if (!wasSubmitted.current && same(update.to, start)) return onClose()
     wasSubmitted.current = true
 
     save(update).catch((error) => {
@@ -76,68 +118,113 @@ export function ValueEditor({ kv, path, edit: { key, start }, onClose }: { kv: K
   }
 
   const onKeyDown = (e: KeyboardEvent) => {
-    if (busy || e.nativeEvent.isComposing) return
+    const isInMenu = !e.currentTarget.contains(e.target as Node)
+    if (busy || isInMenu || e.nativeEvent.isComposing) return
     if (e.key === 'Escape') return onClose()
+    if (e.key !== 'Enter' || e.shiftKey) return
 
-    if (e.key === 'Enter' && !e.shiftKey && e.target === field.current) {
+    if (e.target === keyField.current) {
+      e.preventDefault()
+      field.current?.focus()
+    } else if (e.target === field.current) {
       e.preventDefault()
       submit()
     }
   }
 
+  // Key names are not secret, so a file must not end up in one.
+  const refuseFile = (e: SyntheticEvent, pasted: string) => {
+    if (!looksLikeFile(pasted)) return
+    e.preventDefault()
+    setKeyProblem(`Paste only the key’s name here. To import a file, choose “${kv.v2 ? 'New version' : 'Edit'}”.`)
+  }
+
   return (
-    <div className="value-editor">
-      <div className="field" onKeyDownCapture={onKeyDown}>
-        <textarea
-          ref={field}
-          className="input code"
-          aria-label={`Value of ${key}`}
-          aria-describedby={hintId}
-          aria-invalid={invalid !== ''}
-          rows={Math.min(text.split('\n').length, 12)}
-          value={text}
-          readOnly={busy}
-          autoComplete="off"
-          autoCapitalize="off"
-          autoCorrect="off"
-          spellCheck={false}
-          enterKeyHint="done"
-          onChange={(e) => {
-            setText(e.target.value)
-            setInvalid('')
-          }}
-        />
-        {invalid && (
-          <p className="problem" role="alert">
-            {invalid}
-          </p>
-        )}
-        <div className="row">
-          <Button look="primary" small busy={busy} onPress={submit}>
-            Save
-          </Button>
-          <Button small isDisabled={busy} onPress={onClose}>
-            Cancel
-          </Button>
-          <span className="hint" id={hintId}>
-            {initial.encoding === 'json' && 'This value is JSON. '}
-            Enter saves. Shift+Enter adds a line.
-          </span>
-        </div>
-      </div>
-      {problem !== undefined && <Problem error={problem} />}
-      {conflict && (
-        <Conflict
-          key={stringify(conflict)}
-          base={start}
-          mine={update.to}
-          theirs={conflict.data}
-          version={conflict.version}
-          save={(merged) => save({ ...update, from: conflict.data, to: merged })}
-          onClose={() => setConflict(undefined)}
-        />
+    <>
+      {isNew ? (
+        <dt className="new-key" onKeyDownCapture={onKeyDown}>
+          <TextField
+            ref={keyField}
+            label="Name of the new key"
+            hideLabel
+            code
+            placeholder="Key"
+            value={key}
+            problem={keyProblem}
+            readOnly={busy}
+            enterKeyHint="next"
+            onChange={(next) => {
+              setKey(next)
+              setKeyProblem(undefined)
+            }}
+            onPaste={(e) => refuseFile(e, e.clipboardData.getData('text'))}
+            onDrop={(e) => refuseFile(e, e.dataTransfer.getData('text'))}
+          />
+        </dt>
+      ) : (
+        <dt>
+          <Name>{name}</Name>
+        </dt>
       )}
-      <Unsaved when={text !== initial.text} />
-    </div>
+      <dd className="value-editor">
+        <div className="field" onKeyDownCapture={onKeyDown}>
+          <textarea
+            {...discreet}
+            ref={field}
+            className="input code"
+            aria-label={`Value of ${name ?? 'the new key'}`}
+            aria-describedby={hintId}
+            aria-invalid={invalid !== ''}
+            placeholder={hidesOld ? 'New value' : 'Value'}
+            rows={Math.min(text.split('\n').length, 12)}
+            value={text}
+            readOnly={busy}
+            enterKeyHint="done"
+            onChange={(e) => changeText(e.target.value)}
+          />
+          {invalid && (
+            <p className="problem" role="alert">
+              {invalid}
+            </p>
+          )}
+          <div className="row">
+            <Button look="primary" small busy={busy} onPress={submit}>
+              Save
+            </Button>
+            <Button small isDisabled={busy} onPress={onClose}>
+              Cancel
+            </Button>
+            {old.encoding !== 'json' && !busy && (
+              <Generate label="Generate a value" onMake={fill}>
+                Generate
+              </Generate>
+            )}
+            {keepsOld && (
+              <Button look="quiet" small icon="eye" onPress={showOld}>
+                Edit the current value
+              </Button>
+            )}
+          </div>
+          <p className="hint" id={hintId}>
+            {old.encoding === 'json' && 'This value is JSON. '}
+            {hidesOld && 'An empty field keeps the current value. '}
+            Enter saves. Shift+Enter adds a line.
+          </p>
+        </div>
+        {problem !== undefined && <Problem error={problem} />}
+        {conflict && (
+          <Conflict
+            key={stringify(conflict)}
+            base={start}
+            mine={update.to}
+            theirs={conflict.data}
+            version={conflict.version}
+            save={(merged) => save({ ...update, from: conflict.data, to: merged })}
+            onClose={() => setConflict(undefined)}
+          />
+        )}
+        <Unsaved when={isEdited || key !== (name ?? '')} />
+      </dd>
+    </>
   )
 }

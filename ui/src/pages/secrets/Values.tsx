@@ -1,24 +1,33 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
-import { Button, CopyButton, Name, Segments } from '../../kit'
+import { Button, CopyButton, Menu, type MenuEntry, Name, Segments } from '../../kit'
 import { Download } from './Download'
-import { asText, type Data } from './data'
+import { asText, type Data, sortedKeys } from './data'
+
+/** `row` replaces the row of `key`. Without a key, it is a new last row. */
+interface Editing {
+  key?: string
+  row?: ReactNode
+}
 
 interface Props {
   data: Data
   name?: string
   /** Gives each row an edit button. */
-  onEdit?: (key: string) => void
-  /** Shows `editor` in place of the value of `key`. */
-  editing?: { key: string; editor: ReactNode }
+  onEdit?: (key: string, isShown: boolean) => void
+  onAdd?: () => void
+  /** The entries of a row's menu. */
+  more?: (key: string) => MenuEntry[]
+  /** The change in progress. No other can start meanwhile. */
+  editing?: Editing
 }
 
 /** What a secret holds, masked until asked for. */
-export function Values({ data, name = 'secret', onEdit, editing }: Props) {
+export function Values({ data, name = 'secret', onEdit, onAdd, more, editing }: Props) {
   const [json, setJson] = useState(false)
   const [shown, setShown] = useState<ReadonlySet<string>>(new Set())
-  const keys = Object.keys(data)
-  const all = shown.size === keys.length && keys.length > 0
+  const keys = sortedKeys(data)
+  const all = keys.length > 0 && keys.every((key) => shown.has(key))
   const toggle = (key: string) =>
     setShown((s) => {
       const next = new Set(s)
@@ -26,10 +35,13 @@ export function Values({ data, name = 'secret', onEdit, editing }: Props) {
       return next
     })
   const text = stringify(data, 2)
-  const hidden = JSON.stringify(Object.fromEntries(keys.map((k) => [k, '•••'])), null, 2)
+  const hidden = JSON.stringify(Object.fromEntries(Object.keys(data).map((k) => [k, '•••'])), null, 2)
   const needsRows = !json || editing !== undefined // an editor keeps its input behind the JSON view
+  const newRow = editing?.key === undefined && editing?.row
+  const card = useFocusAfter(editing)
+
   return (
-    <section className="card" aria-label="Data">
+    <section className="card" aria-label="Data" ref={card}>
       <div className="card-head">
         <Segments
           label="View"
@@ -55,49 +67,60 @@ export function Values({ data, name = 'secret', onEdit, editing }: Props) {
           </pre>
         </div>
       )}
-      {!json && keys.length === 0 && <p className="muted pad-s">This version has no keys.</p>}
-      {needsRows && keys.length > 0 && (
+      {!json && keys.length === 0 && !newRow && <p className="muted pad-s">This version has no keys.</p>}
+      {needsRows && (keys.length > 0 || newRow) && (
         <dl className="pairs" hidden={json}>
           {keys.map((key) => (
-            <Row key={key} name={key} text={asText(data[key])} shown={shown.has(key)} onToggle={() => toggle(key)} onEdit={onEdit} editing={editing} />
+            <div key={key}>
+              {(editing?.key === key && editing.row) || (
+                <Row name={key} text={asText(data[key])} shown={shown.has(key)} onToggle={() => toggle(key)} onEdit={onEdit} more={more} isLocked={!!editing} />
+              )}
+            </div>
           ))}
+          {newRow && <div>{newRow}</div>}
         </dl>
+      )}
+      {onAdd && !json && !newRow && (
+        <div className="pairs-foot">
+          <Button look="quiet" small icon="plus" data-add isDisabled={!!editing} onPress={onAdd}>
+            Add a key
+          </Button>
+        </div>
       )}
     </section>
   )
 }
 
-interface RowProps extends Pick<Props, 'onEdit' | 'editing'> {
+/** When a change ends, focuses its row's edit button. After a key is added or removed, that is "Add a key". */
+function useFocusAfter(editing: Editing | undefined) {
+  const card = useRef<HTMLElement>(null)
+  const previous = useRef<Editing>(undefined)
+
+  useEffect(() => {
+    const ended = editing ? undefined : previous.current
+    previous.current = editing
+    if (!ended || !card.current) return
+
+    const editButton = [...card.current.querySelectorAll<HTMLElement>('[data-edit]')].find((button) => button.dataset.edit === ended.key)
+    const target = editButton ?? card.current.querySelector<HTMLElement>('[data-add]')
+    target?.focus()
+  }, [editing])
+
+  return card
+}
+
+interface RowProps extends Pick<Props, 'onEdit' | 'more'> {
   name: string
   text: string
   shown: boolean
+  isLocked: boolean
   onToggle: () => void
 }
 
-function Row({ name, text, shown, onToggle, onEdit, editing }: RowProps) {
-  const isEditing = editing?.key === name
-  const wasEditing = useRef(false)
-  const actions = useRef<HTMLElement>(null)
-
-  useEffect(() => {
-    const editorClosed = wasEditing.current && !isEditing
-    if (editorClosed) actions.current?.querySelector<HTMLElement>('[data-edit]')?.focus()
-    wasEditing.current = isEditing
-  }, [isEditing])
-
-  if (isEditing) {
-    return (
-      <div>
-        <dt>
-          <Name>{name}</Name>
-        </dt>
-        <dd>{editing.editor}</dd>
-      </div>
-    )
-  }
-
+function Row({ name, text, shown, isLocked, onToggle, onEdit, more }: RowProps) {
+  const entries = more?.(name).map((entry) => ({ ...entry, disabled: isLocked })) ?? []
   return (
-    <div>
+    <>
       <dt>
         <Name>{name}</Name>
       </dt>
@@ -110,11 +133,14 @@ function Row({ name, text, shown, onToggle, onEdit, editing }: RowProps) {
           </span>
         )}
       </dd>
-      <dd className="acts" ref={actions}>
+      <dd className="acts">
         <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={`${shown ? 'Hide' : 'Show'} ${name}`} onPress={onToggle} />
         <CopyButton text={text} what={name} secret />
-        {onEdit && <Button look="quiet" small icon="edit" aria-label={`Edit ${name}`} data-edit isDisabled={!!editing} onPress={() => onEdit(name)} />}
+        {onEdit && (
+          <Button look="quiet" small icon="edit" aria-label={`Edit ${name}`} data-edit={name} isDisabled={isLocked} onPress={() => onEdit(name, shown)} />
+        )}
+        {entries.length > 0 && <Menu label={`More about ${name}`} small entries={entries} />}
       </dd>
-    </div>
+    </>
   )
 }

@@ -21,3 +21,8 @@ export const get = (data: Data, key: string) => (Object.hasOwn(data, key) ? data
 
 /** Whether two secrets have the same value for a key, or both lack it. */
 export const sameAt = (a: Data, b: Data, key: string) => same(get(a, key), get(b, key))
+
+const collator = new Intl.Collator('en', { numeric: true })
+
+/** The keys in the order of the rows. The stored order is not stable, because the server sorts a secret that it patches. */
+export const sortedKeys = (data: Data) => Object.keys(data).sort().sort(collator.compare) // the first sort decides ties, such as a1 and a01

@@ -144,11 +144,16 @@ export async function changeSecret(kv: Kv, path: string, from: Data, data: Data,
   }
 }
 
-/** Returns a single-use token for the secret, without its custom metadata. A wrapped read keeps the share in the secret's audit trail. */
-export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeconds: number): Promise<WrapInfo> {
+/** Returns a single-use token for the secret or one key, without custom metadata. A wrapped read keeps the share in the secret's audit trail. */
+export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeconds: number, key?: string): Promise<WrapInfo> {
   const query = kv.v2 ? { version: version || undefined, exclude_custom_metadata: 'true' } : {}
-  const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query })
+  const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query: { ...query, only_key: key } })
   if (!answer.wrap_info) throw new Error('The server did not wrap the response.')
+
+  // During an upgrade, an older node wraps the whole secret. That token is never shown.
+  if (key !== undefined && !answer.wrap_info.single_key) {
+    throw new Error('This server cannot share a single key, so nothing was shared. Try again after every node is upgraded.')
+  }
   return answer.wrap_info
 }
 

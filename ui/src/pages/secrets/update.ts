@@ -19,6 +19,12 @@ export function withKey(base: Omit<Update, 'to'>, key: string, value: unknown): 
   return { ...base, to: { ...base.from, [key]: value } }
 }
 
+/** The removal of one key. */
+export function withoutKey(base: Omit<Update, 'to'>, key: string): Update {
+  const { [key]: _removed, ...to } = base.from ?? {}
+  return { ...base, to }
+}
+
 /** The secret is no longer what the user saw, so nothing was written. */
 export class SecretChanged extends Error {
   constructor(readonly current: Secret) {
@@ -62,7 +68,7 @@ export async function applyUpdate(update: Update, signal?: AbortSignal): Promise
       namespaceSignal.throwIfAborted()
       return applyUpdate(update, signal)
     }
-    if (error.status === 0 || error.status >= 500) throw new Error(`The value may or may not have been saved. It is safe to try again. ${explain(error).what}`)
+    if (error.status === 0 || error.status >= 500) throw new Error(`The change may or may not have been saved. It is safe to try again. ${explain(error).what}`)
     if (!error.conflict && !isMissing(error)) throw error
 
     // A browser or proxy can resend a write, which then conflicts with itself.
