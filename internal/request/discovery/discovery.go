@@ -40,6 +40,11 @@ func Routes() []engine.Route {
 				Name: "query",
 				Help: "Words to search for. Each word must occur in a result's path or kind (such as secret or role). Case is ignored.",
 			},
+			{
+				Name: "keys",
+				Type: engine.Bool,
+				Help: "Also search the key names of KV secrets whose data or subkeys the token may read. Values are never searched.",
+			},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results, up to 1000."},
 		},
 		Answers: engine.Answers{engine.Update: SearchResults{}},

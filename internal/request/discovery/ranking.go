@@ -57,8 +57,7 @@ func (r *ranking) collector(s source) func(name string) {
 func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 	rank = matchesElsewhere
 	for _, word := range r.words {
-		inPathOrKind := strings.Contains(path, word) || strings.Contains(" "+kind+" ", " "+word+" ") // in kind, only as a whole word
-		if !inPathOrKind {
+		if !inPathOrKind(word, path, kind) {
 			return r.rankWithTypos(path, kind)
 		}
 
@@ -72,6 +71,10 @@ func (r *ranking) rank(path, kind string) (rank int, ok bool) {
 		}
 	}
 	return rank, true
+}
+
+func inPathOrKind(word, path, kind string) bool {
+	return strings.Contains(path, word) || strings.Contains(" "+kind+" ", " "+word+" ") // in kind, only as a whole word
 }
 
 // rankWithTypos allows one typo in each word. It matches nothing once a name has matched without typos.

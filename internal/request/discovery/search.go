@@ -28,6 +28,8 @@ type SearchResults struct {
 	Similar    []Item `json:"similar,omitempty" help:"If there are no results, the names that match with one typo in each word."`
 	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
 	Incomplete bool   `json:"incomplete" help:"Whether the search skipped some names. A warning gives the reason."`
+
+	Keys *KeyResults `json:"keys,omitempty" help:"The matches in key names, if the request asked for them."`
 }
 
 // source is one collection of one mount, as the caller sees it.
@@ -66,9 +68,17 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	}
 
 	matches := newRanking(query, int(limit))
+	withKeys := req.Data.Bool("keys")
+	keys := keySearch{words: matches.words, limit: int(limit)}
 	resp := &engine.Response{}
 	for _, s := range sources(c) {
-		err := s.visit(searchCtx, matches.collector(s))
+		rank, queue := matches.collector(s), keys.collector(s)
+		err := s.visit(searchCtx, func(name string) {
+			rank(name)
+			if withKeys {
+				queue(name)
+			}
+		})
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			resp.Warnings = []string{fmt.Sprintf("The search timed out while listing %s, so some names are missing. "+
 				"Open a folder and filter its list instead.", s.mount.Entry.Path)}
@@ -80,6 +90,14 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	}
 
 	found := matches.results()
+	if withKeys {
+		found.Keys = keys.run(searchCtx)
+	}
+	if keys.skipped > 0 {
+		resp.Warnings = append(resp.Warnings, fmt.Sprintf("The keys of some secrets (%d) were not searched, so matches may be missing. "+
+			`To search all keys, run "vault kv search".`, keys.skipped))
+	}
+
 	found.Incomplete = resp.Warnings != nil
 	resp.Data = found
 	return resp, nil

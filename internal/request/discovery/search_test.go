@@ -75,6 +75,7 @@ func TestSearchFindsOneAmong100000(t *testing.T) {
 	if got, total := s.search(s.Root, "many/ secret", 50); len(got) != 50 || total != 100_000 {
 		t.Errorf("got %d of %d matches", len(got), total)
 	}
+	expect(t, "too many secrets to search all keys", s.searchKeys(s.Root, "", "absent"), "incomplete")
 }
 
 func randomRules(random *rand.Rand) (rules []string) {

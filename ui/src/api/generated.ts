@@ -599,9 +599,32 @@ export interface components {
             /** @description The mount's type. */
             type: string;
         };
+        DiscoveryKeyMatch: {
+            /** @description Path that lists items of this kind, relative to the mount. Empty for KV. */
+            collection: string;
+            /** @description Up to 5 matching key names, each cut to 200 characters. */
+            keys: string[];
+            /** @description Kind of item, such as secret, folder, role, key or policy. */
+            kind: string;
+            /** @description Mount path, such as secret/ or auth/approle/. */
+            mount: string;
+            name: string;
+            /** @description The mount's type. */
+            type: string;
+        };
+        DiscoveryKeyResults: {
+            /** @description Whether the search skipped secrets whose keys the token may not read. */
+            denied: boolean;
+            /** @description Secrets that match only with a key's name. Those with a key that equals a word come first. */
+            results: components["schemas"]["DiscoveryKeyMatch"][];
+            /** @description Number of such secrets, including those beyond the limit. */
+            total: number;
+        };
         DiscoverySearchResults: {
             /** @description Whether the search skipped some names. A warning gives the reason. */
             incomplete: boolean;
+            /** @description The matches in key names, if the request asked for them. */
+            keys?: components["schemas"]["DiscoveryKeyResults"];
             /** @description The results, with the best matches first. */
             results: components["schemas"]["DiscoveryItem"][];
             /** @description If there are no results, the names that match with one typo in each word. */
@@ -7036,6 +7059,7 @@ export interface components {
                     data: components["schemas"]["DiscoverySearchResults"];
                 };
                 takes: {
+                    keys?: boolean;
                     limit?: number;
                     query?: string;
                 };
@@ -8139,6 +8163,8 @@ export type DatabaseRole = components['schemas']['DatabaseRole'];
 export type DatabaseStaticCredentials = components['schemas']['DatabaseStaticCredentials'];
 export type DatabaseStaticRole = components['schemas']['DatabaseStaticRole'];
 export type DiscoveryItem = components['schemas']['DiscoveryItem'];
+export type DiscoveryKeyMatch = components['schemas']['DiscoveryKeyMatch'];
+export type DiscoveryKeyResults = components['schemas']['DiscoveryKeyResults'];
 export type DiscoverySearchResults = components['schemas']['DiscoverySearchResults'];
 export type DiscoveryUsableItem = components['schemas']['DiscoveryUsableItem'];
 export type DiscoveryUsableItems = components['schemas']['DiscoveryUsableItems'];
