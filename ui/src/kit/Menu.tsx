@@ -11,11 +11,21 @@ export interface MenuEntry {
   run: () => void
 }
 
-/** A button that opens a list of things to do. Without `children` it is three dots, and `label` names it. */
-export function Menu({ label, entries, children, look, small }: { label: string; entries: MenuEntry[]; children?: ReactNode; look?: Look; small?: boolean }) {
+interface MenuProps {
+  label: string
+  entries: MenuEntry[]
+  children?: ReactNode
+  /** The default, three dots, means only "more actions". A menu with one purpose needs its own icon. */
+  icon?: IconName
+  look?: Look
+  small?: boolean
+}
+
+/** A button that opens a list of things to do. Without `children` it shows only `icon`, and `label` names it. */
+export function Menu({ label, entries, children, icon = 'more', look, small }: MenuProps) {
   return (
     <MenuTrigger>
-      <Button look={look ?? (children ? undefined : 'quiet')} small={small} icon={children ? undefined : 'more'} aria-label={children ? undefined : label}>
+      <Button look={look ?? (children ? undefined : 'quiet')} small={small} icon={children ? undefined : icon} aria-label={children ? undefined : label}>
         {children && (
           <>
             {children}

@@ -83,6 +83,12 @@ const shapes = {
   close: <path d="m4 4 8 8m0-8-8 8" />,
   plus: <path d="M8 3v10M3 8h10" />,
   more: <path d="M3.5 8h.01M8 8h.01M12.5 8h.01" strokeWidth="2.2" />,
+  dice: (
+    <>
+      <rect x="2" y="2" width="12" height="12" rx="2.5" />
+      <path d="M5.3 5.300h.01M10.7 5.300h.01M8 8h.01M5.3 10.700h.01M10.7 10.700h.01" />
+    </>
+  ),
   down: <path d="m4 6 4 4 4-4" />,
   right: <path d="m6 4 4 4-4 4" />,
   left: <path d="m10 4-4 4 4 4" />,

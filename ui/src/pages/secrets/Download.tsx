@@ -17,6 +17,7 @@ export function Download({ data, name }: { data: Data; name: string }) {
     <>
       <Menu
         label="Download"
+        icon="download"
         small
         entries={[
           { label: 'Download as .env', icon: 'download', run: () => (omitted.length > 0 ? ask(true) : download('env')) },

@@ -33,5 +33,5 @@ export function Generate({ label, onMake }: { label: string; onMake: (value: str
     { label: `Generate ${length} letters and digits`, icon: 'refresh' as const, run: () => onMake(random()) },
     ...policies.map((p) => ({ label: `Generate with the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
   ]
-  return <Menu label={label} entries={entries} />
+  return <Menu label={label} icon="dice" entries={entries} />
 }
