@@ -16,7 +16,12 @@ export async function createSecret() {
   await page.keyboard.press('Escape')
   await page.getByRole('link', { name: 'secret/' }).focus()
   await page.keyboard.press('Enter')
-  await page.locator('.keys [data-index="1"]').waitFor() // once there are names, the field above them gets the focus
+  await page.locator('.keys [data-index="1"]').waitFor()
+  await page.keyboard.press('n') // the filter must not take this key
+  await page.getByRole('heading', { name: 'Create a secret' }).waitFor()
+  await page.goBack()
+  await page.locator('.keys [data-index="1"]').waitFor()
+  await page.keyboard.press('/')
   await until('the search has the focus', () => page.evaluate(() => document.activeElement.matches('[data-search]')))
   await page.keyboard.press('ArrowDown')
   await page.keyboard.press('ArrowDown')

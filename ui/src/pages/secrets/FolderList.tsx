@@ -1,4 +1,4 @@
-import { type KeyboardEvent, useDeferredValue, useEffect, useMemo, useRef, useState } from 'react'
+import { type KeyboardEvent, useDeferredValue, useMemo, useRef, useState } from 'react'
 import { foldForSearch } from '../../api/names'
 import { useMay } from '../../api/queries'
 import { counted, Empty, SearchField, Segments } from '../../kit'
@@ -28,10 +28,6 @@ export function FolderList({ kv, folder, names }: { kv: Kv; folder: string; name
   const box = useRef<HTMLDivElement>(null)
   const find = (selector: string) => box.current?.querySelector<HTMLElement>(selector)
   const focusFilter = () => find('[data-search]')?.focus()
-  // biome-ignore lint/correctness/useExhaustiveDependencies: only when the list appears
-  useEffect(() => {
-    if (!document.activeElement?.matches('input')) focusFilter() // the user may already be typing in the header
-  }, [])
   const onKeyDown = (e: KeyboardEvent) => {
     if (e.key === 'ArrowDown') {
       e.preventDefault()
