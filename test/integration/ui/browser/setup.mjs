@@ -23,8 +23,10 @@ export async function setUp() {
     await eventually(() => page.evaluate(() => navigator.clipboard.readText()), value, `clipboard of ${name}`)
     if (name === 'Initial root token') keys.root = value
     else keys.shares.push(value)
-    await row.getByRole('checkbox').check()
+    await expect(row.getByRole('checkbox'), `a copy marks ${name} as saved`).not.toBeChecked()
+    if (name !== names[0]) await row.getByRole('checkbox').check()
   }
+  await expect(on, 'the page goes on before the download').toBeDisabled()
   const download = page.waitForEvent('download')
   await page.getByRole('button', { name: 'Download Unseal key share 1' }).click()
   equal((await download).suggestedFilename(), 'unseal-share-1.txt', 'name of the download')

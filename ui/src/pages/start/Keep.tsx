@@ -31,6 +31,7 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
     addEventListener('beforeunload', ask)
     return () => removeEventListener('beforeunload', ask)
   }, [])
+  const mark = (index: number, on: boolean) => setKept((k) => k.map((v, j) => (j === index ? on : v)))
   const left = kept.filter((k) => !k).length
   return (
     <div className="front-card wide stack" role="region" aria-labelledby="keep">
@@ -62,11 +63,20 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
                   onPress={() => show(shown === i ? -1 : i)}
                 />
                 <CopyButton text={item.value} what={item.name} secret />
-                <Button look="quiet" small icon="download" aria-label={`Download ${item.name}`} onPress={() => save(item.file, `${item.value}\n`)} />
+                <Button
+                  look="quiet"
+                  small
+                  icon="download"
+                  aria-label={`Download ${item.name}`}
+                  onPress={() => {
+                    save(item.file, `${item.value}\n`)
+                    mark(i, true) // unlike a copy, which the next copy replaces
+                  }}
+                />
               </span>
             </div>
             <code className="keep-value">{shown === i ? item.value : '•'.repeat(24)}</code>
-            <Check checked={!!kept[i]} onChange={(on) => setKept((k) => k.map((v, j) => (j === i ? on : v)))}>
+            <Check checked={!!kept[i]} onChange={(on) => mark(i, on)}>
               {item.name} is saved
             </Check>
           </li>
