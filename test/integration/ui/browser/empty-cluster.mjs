@@ -1,6 +1,6 @@
 // A new cluster, as its administrator first sees it.
 import { click } from './form-lib.mjs'
-import { api, both, check, enter, equal, expect, keys, retype, setting } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, expect, keys, retype, setting, tokenWith } from './lib.mjs'
 import { noRawError } from './raw-output.mjs'
 
 /** Every link of the start page and the menu opens without an error, and enabling an audit device takes no typing. */
@@ -87,4 +87,30 @@ export async function hints() {
   await editor.getByRole('heading', { name: 'first', level: 1 }).waitFor()
   equal((await api('GET', 'sys/policies/acl/first')).data.policy, 'path "first/data/longhorn-r2" { capabilities = ["read"] }', 'the policy')
   for (const path of mounts) await api('DELETE', `sys/mounts/${path}`)
+}
+
+/** A new namespace is as empty as a new server. */
+export async function firstEngine() {
+  const enable = (page) => button(page, 'Enable KV at secret/')
+  await api('POST', 'sys/namespaces/fresh', {})
+
+  const narrow = await enter(await tokenWith({ 'fresh/sys/mounts/*': ['create', 'update'] }, 'only-mounts'), '/secrets?namespace=fresh')
+  await narrow.getByRole('link', { name: 'Enable engine' }).waitFor()
+  await absent(enable(narrow), 'offers an engine that the token could not use')
+
+  const late = await enter(keys.root, '/?namespace=fresh')
+  await enable(late).waitFor()
+  const page = await enter(keys.root, '/secrets?namespace=fresh')
+  await enable(page).waitFor()
+  await both(page, 'first-engine')
+  await enable(page).click()
+  await page.getByText('No secrets here yet').waitFor()
+  await api('POST', 'fresh/secret/data/kept', { data: { k: 'v' } }) // only version 2 has metadata/
+  equal((await api('GET', 'fresh/secret/metadata/kept')).data.current_version, 1, 'the version')
+
+  await enable(late).click()
+  await late.getByText(/in use|already/).waitFor()
+  await absent(enable(late), 'offers a second engine')
+  equal((await api('GET', 'fresh/secret/data/kept')).data.data, { k: 'v' }, 'the secret')
+  await api('DELETE', 'sys/namespaces/fresh')
 }

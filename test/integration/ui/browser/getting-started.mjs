@@ -56,14 +56,14 @@ async function replaceRoot(page, root) {
   await look(page, 'newcomer-tested')
   await click(page, 'button', 'Revoke the root token…')
   await click(page, 'button', 'Revoke')
-  await page.getByRole('link', { name: /^Enable a secrets engine/ }).waitFor()
+  await page.getByText('The root token is revoked.').waitFor()
+  await page.getByRole('button', { name: 'Enable KV at secret/' }).waitFor()
   await absent(page.getByRole('link', { name: /administrator/ }), 'finished steps')
   equal(await Promise.all([root, child].map((token) => succeeds(api('GET', 'auth/token/lookup-self', undefined, token, node)))), [false, true], 'the root token and its child')
 }
 
 async function storeSecret(page) {
-  await page.getByRole('link', { name: /^Enable a secrets engine/ }).click()
-  await click(page, 'button', 'Enable')
+  await click(page, 'button', 'Enable KV at secret/')
   await click(page, 'link', 'Create secret')
   await fill(page, { Path: 'shop/database', 'Key 1': 'password', 'Value 1': 'first-secret' })
   await click(page, 'button', 'Review and save')
@@ -93,7 +93,7 @@ async function connect(page, kube) {
   await look(page, 'newcomer-connected')
   const login = async (account) => api('POST', 'auth/kubernetes/login', { role: 'shop-shop-database', jwt: await kube.run(`create token ${account} -n shop --audience strongroom`) }, '', node)
   equal(await succeeds(login('default')), false, 'the login of another service account')
-  const granted = await api('POST', 'sys/capabilities-self', { paths: ['kv/data/shop/database', 'kv/data/shop/database2'] }, (await login('web')).auth.client_token, node)
+  const granted = await api('POST', 'sys/capabilities-self', { paths: ['secret/data/shop/database', 'secret/data/shop/database2'] }, (await login('web')).auth.client_token, node)
   equal(Object.values(granted.data), [['read'], ['deny']], 'the rights of the application')
 }
 
@@ -103,8 +103,8 @@ async function connectFromGit(page, kube) {
   await api('POST', 'auth/kubernetes/role/platform', { bound_service_account_names: 'vault-config', bound_service_account_namespaces: 'vault', audience: 'strongroom', token_policies: 'strongroom-admin' }, admin, node)
   await kube.run('apply -f -', readFileSync(new URL('../../../../examples/gitops/manifests/platform-login.yaml', import.meta.url)))
   const path = encodeURIComponent(`it's: "$\{no`)
-  await api('POST', `kv/data/${path}`, { data: { 'a b': '1', a_b: '2', no: '3', Metadata: '4', "o'k": '5' } }, admin, node)
-  await page.goto(`${node}/ui/secrets/kv%2F/show/${path}?tab=use`)
+  await api('POST', `secret/data/${path}`, { data: { 'a b': '1', a_b: '2', no: '3', Metadata: '4', "o'k": '5' } }, admin, node)
+  await page.goto(`${node}/ui/secrets/secret%2F/show/${path}?tab=use`)
   await fill(page, { 'Kubernetes namespace': '123' })
   await click(page, 'button', 'Keep them in Git')
   await look(page, 'newcomer-git')
@@ -212,7 +212,6 @@ async function oneManifest(page, kube) {
     await page.goto(`${node}/ui/secrets/secret%2F/show/apps/shop/db?tab=use`)
     await page.getByText(text).waitFor()
   }
-  await post('sys/mounts/secret', { type: 'kv-v2' })
   await post('secret/data/apps/shop/db', { data: { password: 'one' } })
   await shows('The role apps does not exist')
   await page.getByLabel('Role', { exact: true }).waitFor()

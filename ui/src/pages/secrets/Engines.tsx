@@ -7,6 +7,7 @@ import { mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Name, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
 import { useMayListStale } from '../stale/stale'
+import { EnableFirstEngine, useOffersFirstEngine } from './FirstEngine'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
@@ -25,6 +26,7 @@ export default function Engines() {
   const mayListStale = useMayListStale()
   const mayTune = useMay('sys/mounts/any/tune', 'read', 'update')
   const mayDisable = useMay('sys/mounts/any', 'delete')
+  const offersFirstEngine = useOffersFirstEngine()
   if (error) return <Problem error={error} retry={() => void refetch()} />
   if (!data) return <Loading />
   const all = Object.entries(data.secret)
@@ -50,7 +52,7 @@ export default function Engines() {
           </Link>
         )}
         {mayEnable && (
-          <Link className="button primary" to="/secrets/enable" data-create>
+          <Link className={offersFirstEngine ? 'button' : 'button primary'} to="/secrets/enable" data-create>
             <Icon name="plus" />
             Enable engine
           </Link>
@@ -58,6 +60,14 @@ export default function Engines() {
       </PageHead>
       <Warnings of={warnings} />
       <div className="stack">
+        {offersFirstEngine && (
+          <div className="card">
+            <Empty icon="key" title="No place for shared secrets yet">
+              <p>A key-value (KV) engine stores passwords and API keys, and keeps their earlier versions.</p>
+              <EnableFirstEngine />
+            </Empty>
+          </div>
+        )}
         {all.length > 5 && <SearchField label="Filter engines" value={filter} onChange={setFilter} onKeyDown={openFirstRow} />}
         <div className="card">
           <Table

@@ -2,6 +2,7 @@ import './home.css'
 import { useQuery } from '@tanstack/react-query'
 import { allows, capabilities, mounts, useIsRootToken, useNamespace } from '../../api/queries'
 import { Loading, PageHead } from '../../kit'
+import { EnableFirstEngine, isBuiltIn, useOffersFirstEngine } from '../secrets/FirstEngine'
 import { recent } from '../secrets/recent'
 import { YourAccess } from '../usable/YourAccess'
 import { Attention } from './Attention'
@@ -18,7 +19,8 @@ export default function Start() {
   const { data: granted, isPending } = useQuery(capabilities(['sys/doctor', ...operatorPaths, ...adminPaths]))
   const mayRead = (path: string) => inRoot && allows(granted?.[path], 'read')
   const isAdmin = adminPaths.every((path) => allows(granted?.[path], 'update'))
-  const [steps, engines] = [useNextSteps(), useEngines()]
+  const offersFirstEngine = useOffersFirstEngine()
+  const [steps, engines] = [useNextSteps(offersFirstEngine), useEngines()]
   const secrets = recent().map(
     ({ mount, path }): LinkRow => ({ icon: 'clock', title: mount + path, link: { to: '/secrets/$mount/show/$', params: { mount, _splat: path } } }),
   )
@@ -37,7 +39,7 @@ export default function Start() {
           {!isAdmin && <YourAccess />}
         </div>
         <div className="stack-l">
-          {isAdmin && <LinkList title="Next steps" rows={steps} look="accent" />}
+          {isAdmin && <LinkList title="Next steps" rows={steps} look="accent" action={offersFirstEngine && <EnableFirstEngine />} />}
           <LinkList title="Recent secrets" rows={secrets.slice(0, maxRows)} />
           {isAdmin && <LinkList title="Secrets engines" rows={engines.length > maxRows ? [...engines.slice(0, maxRows - 1), allEngines] : engines} />}
         </div>
@@ -46,17 +48,17 @@ export default function Start() {
   )
 }
 
-const allEngines: LinkRow = { icon: 'more', title: 'All engines', link: { to: '/secrets' } }
+const allEngines: LinkRow = { icon: 'list', title: 'All engines', link: { to: '/secrets' } }
 
 function useEngines(): LinkRow[] {
   return Object.entries(useQuery(mounts).data?.secret ?? {})
-    .filter(([, { type }]) => !/^(ns_)?(system|identity|cubbyhole)$/.test(type))
+    .filter(([, engine]) => !isBuiltIn(engine))
     .sort(([, a], [, b]) => Number(b.type === 'kv') - Number(a.type === 'kv'))
     .map(([mount]) => ({ icon: 'key', title: mount, link: { to: '/secrets/$mount/list/$', params: { mount, _splat: '' } } }))
 }
 
 /** The steps that a new cluster or namespace still needs. */
-function useNextSteps(): LinkRow[] {
+function useNextSteps(offersFirstEngine: boolean): LinkRow[] {
   const { data, isSuccess } = useQuery(mounts)
   const [engines, isRootToken, namespace] = [useEngines(), useIsRootToken(), useNamespace()]
   const steps: LinkRow[] = []
@@ -68,7 +70,7 @@ function useNextSteps(): LinkRow[] {
         : { title: 'Create an administrator', detail: 'Then revoke the root token.' }),
       link: { to: '/administrator' },
     })
-  if (isSuccess && engines.length === 0)
+  if (isSuccess && engines.length === 0 && !offersFirstEngine)
     steps.push({ icon: 'key', title: 'Enable a secrets engine', detail: 'Then store your first secret.', link: { to: '/secrets/enable' } })
   return steps
 }
