@@ -47,7 +47,7 @@ export function Shortcuts() {
         <dt>
           <kbd>Ctrl</kbd> <kbd>K</kbd>
         </dt>
-        <dd>Search secrets, policies, roles and pages</dd>
+        <dd>Search secrets, keys, people, policies, roles and pages</dd>
         <dt>
           <kbd>/</kbd>
         </dt>

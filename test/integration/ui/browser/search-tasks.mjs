@@ -1,5 +1,5 @@
-// The search finds pages by their task, and forgives a typo.
-import { api, both, enter, eventually, expect, keys } from './lib.mjs'
+// The search finds tasks, key names and people, and forgives a typo.
+import { api, both, enter, eventually, expect, keys, lacksSecret, tokenWith } from './lib.mjs'
 import { adaToken, withSampleData } from './sample-data.mjs'
 
 const search = (page, text) => page.getByRole('combobox', { name: 'Global search' }).fill(text)
@@ -36,4 +36,66 @@ export const tasksAndTypos = withSampleData(async () => {
   await eventually(() => options(hers), ['/ui/account'], 'her results')
   await search(hers, 'rekey')
   await hers.getByText('No matches in this namespace.').waitFor()
+})
+
+export const keyNames = withSampleData(async () => {
+  const value = 'whsec_a_value_that_nobody_may_see'
+  for (const path of ['teams/payments/app', 'teams/search/app']) await api('POST', `secret/data/${path}`, { data: { STRIPE_WEBHOOK: value } })
+  const [hers, theirs] = ['payments', 'search'].map((team) => `/ui/secrets/secret%2F/show/teams/${team}/app`)
+
+  const page = await enter(keys.root, '/secrets')
+  const requests = []
+  page.on('request', (request) => requests.push(new URL(request.url()).pathname))
+  await search(page, 'stripe_webhook')
+  await eventually(() => options(page), [hers, theirs], 'the secrets with that key')
+  await page.getByRole('option', { name: 'secret/teams/payments/app Key: STRIPE_WEBHOOK' }).waitFor()
+  await lacksSecret(page, value, 'the results have a value')
+  await eventually(() => requests.filter((path) => /^\/v1\/secret\/|ui\/search/.test(path)), ['/v1/sys/internal/ui/search'], 'the requests')
+  await both(page, 'search-keys')
+  await search(page, value)
+  await page.getByText('No matches in this namespace.').waitFor()
+
+  const token = await tokenWith({ 'secret/metadata/*': ['list'], 'secret/subkeys/teams/payments/*': ['read'] }, 'key-names')
+  const narrow = await enter(token, '/secrets')
+  await search(narrow, 'stripe_webhook')
+  await narrow.getByText('1 found. Keys were not searched in secrets that your token cannot read.').waitFor()
+  await eventually(() => options(narrow), [hers], 'the results with few rights')
+})
+
+export const people = withSampleData(async () => {
+  const page = await enter(keys.root, '/secrets')
+  await search(page, 'ada')
+  await page.getByRole('option', { name: 'ada (userpass) person' }).click() // she has no entity yet
+  await page.getByRole('heading', { name: 'ada (userpass)', level: 1 }).waitFor()
+
+  const { entity_id: id } = (await api('GET', 'auth/token/lookup-self', undefined, await adaToken())).data
+  await api('POST', `identity/entity/id/${id}`, { name: 'Augusta Lovelace' })
+  await page.goto(new URL('/ui/secrets', page.url()).href)
+  for (const text of ['ada', 'userpass ada', 'lovel']) {
+    await search(page, text)
+    await expect(page.getByRole('option', { name: 'Augusta Lovelace person' }), `her results for ${text}`).toHaveCount(1)
+    await expect(page.getByRole('status').filter({ hasText: 'found.' })).toBeVisible()
+    await expect(page.getByRole('option', { name: 'users/ada' }), 'the raw form').toHaveCount(0)
+  }
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'Augusta Lovelace', level: 1 }).waitFor()
+  await api('DELETE', `identity/entity/id/${id}`)
+})
+
+export const newSecret = withSampleData(async () => {
+  const create = '/ui/secrets/secret%2F/create/teams/payments'
+  const first = async (page) => (await options(page))[0]?.replace(/\/$/, '')
+  for (const start of ['show/teams/payments/stripe', 'list/teams/payments']) {
+    const page = await enter(keys.root, `/secrets/secret%2F/${start}`)
+    await search(page, 'new secret')
+    await eventually(() => first(page), create, `the first result on ${start}`)
+    await page.getByRole('option', { name: 'Create a secret in secret/ page' }).waitFor()
+    await page.keyboard.press('Enter')
+    await expect(page.getByLabel('Path', { exact: true })).toHaveValue('teams/payments/')
+  }
+
+  const hers = await enter(await adaToken(), '/secrets')
+  await search(hers, 'create a secret')
+  await eventually(() => first(hers), create, 'her folder')
+  await expect(hers.getByRole('option', { name: 'Create a secret in' }), 'her folders').toHaveCount(1)
 })

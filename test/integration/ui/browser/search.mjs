@@ -1,5 +1,5 @@
 // The search in the header and in a folder.
-import { absent, api, both, enter, equal, eventually, expect, keys, settled } from './lib.mjs'
+import { absent, api, both, enter, equal, eventually, expect, keys, settled, tokenWith } from './lib.mjs'
 import { openAsAda, withSampleData } from './sample-data.mjs'
 
 export async function below(note) {
@@ -75,7 +75,9 @@ export const header = withSampleData(async () => {
 export const namesake = withSampleData(async () => {
   await api('POST', 'sys/auth/staff', { type: 'userpass' })
   await api('POST', 'auth/staff/users/ada', { password: 'hers' })
-  const page = await enter(keys.root, '/auth/userpass/users/edit/ada')
+  // With rights on entities, the result would be her page.
+  const token = await tokenWith({ 'auth/userpass/*': ['list', 'read', 'update'], 'auth/staff/*': ['list', 'read', 'update'] }, 'user-admin')
+  const page = await enter(token, '/auth/userpass/users/edit/ada')
   await page.getByLabel('Password', { exact: true }).fill('for the first')
   await page.keyboard.press('Control+k')
   await page.keyboard.type('staff ada')

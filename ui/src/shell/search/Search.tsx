@@ -16,7 +16,7 @@ export function Search() {
   const [open, setOpen] = useState(false)
   const [selected, select] = useState(0)
   const [entered, setEntered] = useState(false) // Enter waits for the first result
-  const found = useResults(open ? text.trim() : '')
+  const found = useResults(open ? text.trim() : '', entered)
   const navigate = useNavigate()
   const count = found.results.length
   const change = (value: string) => {
@@ -59,7 +59,7 @@ export function Search() {
         aria-expanded={open && count > 0}
         aria-controls={listId}
         aria-activedescendant={open && found.results[selected - 1] ? optionId(selected) : undefined}
-        placeholder={open ? 'Secrets, policies, roles, pages and tasks' : 'Search'}
+        placeholder={open ? 'Secrets, keys, people, policies, roles and tasks' : 'Search'}
         value={text}
         onChange={(e) => change(e.target.value)}
         onFocus={() => setOpen(true)}
@@ -85,23 +85,28 @@ function Results({ found, selected, onOpen }: { found: Found; selected: number; 
           <Link {...r.link} key={`${r.kind} ${r.text}`} id={optionId(i + 1)} role="option" aria-selected={i + 1 === selected} tabIndex={-1} onClick={onOpen}>
             <span className="break">
               <Name>{r.text}</Name>
+              {r.keys && (
+                <span className="search-keys small">
+                  {' '}
+                  {r.keys.length > 1 ? 'Keys' : 'Key'}: <Name>{r.keys.join(', ')}</Name>
+                </span>
+              )}
             </span>{' '}
             <span className="small muted nowrap">{r.kind}</span>
           </Link>
         ))}
       </div>
       <p className="small muted" role="status">
-        {status(found)}
+        {status(found)} {!found.searching && found.gaps.join(' ')}
       </p>
     </div>
   )
 }
 
-function status({ results, total, warning, searching, error }: Found) {
+function status({ results, total, searching, error }: Found) {
   if (searching) return 'Searching…'
-  if (error) return `Only pages and mounts were searched. ${explain(error).what}`
-  if (warning) return warning
+  if (error) return `Secrets, policies and roles were not searched. ${explain(error).what}`
   if (total === 0 && results.length > 0) return 'No exact match. These have a similar spelling.'
-  if (total === 0) return 'No matches in this namespace. The search covers only names that your token can see.'
-  return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found`
+  if (total === 0) return 'No matches in this namespace. The search covers only names that your token can see, and no values.'
+  return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found.`
 }

@@ -1,3 +1,14 @@
+import type { LinkProps } from '@tanstack/react-router'
+
+export interface Result {
+  text: string
+  kind: string
+  link: LinkProps
+  keywords?: string
+  /** The secret's key names that match. */
+  keys?: string[]
+}
+
 /** With one letter changed, anything shorter would match most names. */
 const minTypoLength = 4
 

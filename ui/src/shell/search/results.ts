@@ -6,18 +6,14 @@ import { foldForSearch } from '../../api/names'
 import { type Mounts, mounts } from '../../api/queries'
 import { type Item, itemLink } from '../../pages/usable/usable'
 import { useNavEntries } from '../nav'
-import { matchesWithTypo, startsWord } from './match'
+import { matchesWithTypo, type Result, startsWord } from './match'
+import { useNewSecret } from './newSecret'
+import { usePeople } from './people'
 import { useTasks } from './tasks'
 
-export interface Result {
-  text: string
-  kind: string
-  link: LinkProps
-  keywords?: string
-}
-
-/** Milliseconds between the last key and the request. */
-const debounce = 150
+/** Milliseconds between the last key and the request. Each request is audited, so this is longer than the gaps in typing. */
+const debounce = 250
+const maxPeople = 20
 
 const page = ({ label, to, tab, keywords }: { label: string; to: string; tab?: string; keywords?: string }): Result => ({
   text: label,
@@ -48,39 +44,64 @@ function itemResult(item: Item): Result {
   return { text: item.type === 'system' ? item.name : path, kind: item.kind, link: itemLink(item) }
 }
 
-/** Matches pages and mounts in the browser, and everything else on the server. Without a query, it returns the pages. */
-export function useResults(query: string) {
-  const entries = useNavEntries()
-  const tasks = useTasks(entries, query !== '')
-  const mounted = useQuery({ ...mounts, enabled: query !== '' })
+/** Two rules can name one folder, and a person can match both as an entity and as a user. */
+const unique = (results: Result[]) => [...new Map(results.map((result) => [`${result.kind} ${result.text}`, result])).values()]
+
+function useServerSearch(query: string, immediately: boolean) {
   const [sent, setSent] = useState('')
   useEffect(() => {
     const timer = setTimeout(() => setSent(query), debounce)
     return () => clearTimeout(timer)
   }, [query])
-  const { data, error } = useQuery({
+  return useQuery({
     queryKey: ['search', query],
-    queryFn: ({ signal }) => write('sys/internal/ui/search', { query }, { signal }),
-    enabled: query !== '' && query === sent,
+    queryFn: ({ signal }) => write('sys/internal/ui/search', { query, keys: true }, { signal }),
+    enabled: query !== '' && (immediately || query === sent),
     gcTime: 0,
     refetchOnWindowFocus: false,
   })
+}
+
+/** Matches pages, mounts and people in the browser, and everything else on the server. Without a query, it returns the pages. */
+export function useResults(query: string, immediately: boolean) {
   const words = foldForSearch(query).split(/\s+(?:(?:an?|the)\s+)?/) // "revoke a token" needs no "a"
+  const entries = useNavEntries()
+  const tasks = useTasks(entries, query !== '')
+  const mounted = useQuery({ ...mounts, enabled: query !== '' })
+  const people = usePeople(mounted.data, query !== '')
+  const newSecret = useNewSecret(mounted.data, words)
+  const { data: response, error } = useServerSearch(query, immediately)
+  const found = response?.data
+  const loading = query !== '' && [tasks, mounted, people, newSecret].some((part) => part.isLoading)
+  const searching = loading || (query !== '' && !found && !error)
+
   const candidates = query ? [...entries.map(page), ...mountResults(mounted.data), ...tasks.allowed.map(page)] : entries.map(page)
   const matching = (matcher: Matcher) => candidates.filter((result) => words.every((word) => matcher(result, word)))
-  const loading = query !== '' && (tasks.isLoading || mounted.isLoading)
-  const searching = loading || (query !== '' && !data && !error)
-  const named = loading ? [] : matching(byName)
+  const serverResult = (item: Item) => people.ownerOf(item) ?? itemResult(item)
+  const persons = query ? people.matching(words) : []
+  const named = loading ? [] : [...newSecret.results, ...matching(byName), ...persons.slice(0, maxPeople)]
+
   // Weaker matches wait for the server and follow its results. So Enter never opens one too early, and no row moves under the selection.
-  const related = searching ? [] : matching(byKeyword).filter((result) => !named.includes(result))
-  const exact = searching ? named : [...named, ...(data?.data.results ?? []).map(itemResult), ...related]
+  const later = [
+    ...(found?.results ?? []).map(serverResult),
+    ...matching(byKeyword),
+    ...(found?.keys?.results ?? []).map((match) => ({ ...itemResult(match), keys: match.keys })),
+  ]
+  const exact = unique(searching ? named : [...named, ...later])
+  const omitted = Math.max(persons.length - maxPeople, 0) + beyondLimit(found) + beyondLimit(found?.keys)
   const guessed = !searching && exact.length === 0
   return {
-    results: guessed ? [...matching(withTypo), ...(data?.data.similar ?? []).map(itemResult)] : exact,
-    total: named.length + related.length + (data?.data.total ?? 0),
+    results: guessed ? unique([...matching(withTypo), ...(found?.similar ?? []).map(serverResult)]) : exact,
+    total: exact.length + omitted,
     guessed,
-    warning: data?.warnings?.[0],
+    gaps: [
+      ...(response?.warnings ?? []),
+      ...(found?.keys?.denied ? ['Keys were not searched in secrets that your token cannot read.'] : []),
+      ...(people.failed ? ['People could not be listed.'] : []),
+    ],
     searching,
     error,
   }
 }
+
+const beyondLimit = (part?: { total: number; results: unknown[] } | null) => (part ? part.total - part.results.length : 0)
