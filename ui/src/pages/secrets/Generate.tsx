@@ -39,7 +39,7 @@ export function Generate({ label, onMake, children }: { label: string; onMake: (
     ...usable.map((p) => ({ label: `Generate with the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
   ]
   return (
-    <Menu label={label} entries={entries} small={!!children}>
+    <Menu label={label} icon="dice" entries={entries} small={!!children}>
       {children}
     </Menu>
   )
