@@ -1,8 +1,10 @@
 import { useState } from 'react'
 import type { WrapInfo } from '../../api/client'
 import { useNamespace } from '../../api/queries'
+import { isLoopback, useAddress } from '../../api/useAddress'
 import { Button, CopyButton, Dialog, Name, Note, Problem, Select } from '../../kit'
 import { mayDiscard, ShownOnce } from '../../kit/leaving'
+import { NoAddress } from '../../kit/NoAddress'
 import { seconds } from '../../kit/parts'
 import { vaultCommand } from '../../kit/shell'
 import { visible } from '../../kit/visible'
@@ -53,7 +55,8 @@ export function Share({ kv, path, chosen, initialKey, checkVersion, onClose }: P
   }
   const close = async () => (await mayDiscard()) && onClose()
   const namespace = useNamespace()
-  const link = shareLink(wrapped?.token ?? '', namespace)
+  const address = useAddress()
+  const link = shareLink(address, wrapped?.token ?? '', namespace)
   return (
     <Dialog title="Share once" onClose={close}>
       {!wrapped ? (
@@ -98,6 +101,7 @@ export function Share({ kv, path, chosen, initialKey, checkVersion, onClose }: P
           <Note kind="good">
             The link works once, and expires in {seconds(wrapped.ttl)}. Send it over a trusted channel. The recipient must be able to reach this server.
           </Note>
+          {isLoopback(address) && <NoAddress />}
           <p className="break">
             {key === undefined ? (
               'It contains the whole secret.'

@@ -1,7 +1,8 @@
 import { namespacePath } from '../../api/namespace'
 
 /** The token is in the fragment, which a browser sends to no server. */
-export const shareLink = (token: string, namespace: string) => `${location.origin}/ui/unwrap${namespace && `?${new URLSearchParams({ namespace })}`}#${token}`
+export const shareLink = (address: string, token: string, namespace: string) =>
+  `${address}/ui/unwrap${namespace && `?${new URLSearchParams({ namespace })}`}#${token}`
 
 /** Reads a pasted link, or only its token. Returns undefined if the text is neither. */
 export function parseShareLink(text: string): { token: string; namespace?: string } | undefined {
