@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useIsFetching, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { MfaapiEnforcementInfo, MfaapiMethodInfo } from '../../../api/generated'
 import { useMay, useNamespace } from '../../../api/queries'
@@ -6,10 +6,11 @@ import { Badge, Button, Confirm, Name, Table } from '../../../kit'
 import { Card } from '../../../kit/parts'
 import { RecordLink } from '../../../kit/RecordLink'
 import { methods } from '../../factors/factors'
+import { one } from '../identity'
 import { effectiveRules, enforceRights, requireFactor } from './enforce'
 import { hasPassword, type Login, mountName, type Person, username, userPath } from './person'
 import { useRights } from './rights'
-import { rulesByLogin } from './rules'
+import { dependsOnGroups, rulesByLogin } from './rules'
 import { userOf } from './users'
 import '../../lists/lists.css'
 
@@ -19,17 +20,24 @@ export function Logins({ person, offersFactor }: { person: Person; offersFactor:
   const [isAsking, setAsking] = useState(false)
   const { entity } = person
   const mayEnforce = useRights(enforceRights(entity?.id ?? 'new'))
-  const found = useQuery({ ...effectiveRules, enabled: useMay('identity/mfa/login-enforcement', 'list') })
+  const mayListRules = useRights([['identity/mfa/login-enforcement', 'list']])
+  const found = useQuery({ ...effectiveRules, enabled: !!mayListRules })
 
-  const matched = found.isSuccess ? rulesByLogin(person, found.data.rules) : []
+  // A cached copy of the rules or the entity may predate the rule that requires the factor.
+  const isEntityLoading = useIsFetching({ queryKey: one('entity', entity?.id ?? '').queryKey }) > 0
+  const isKnown = found.isSuccess && found.isFetchedAfterMount && !isEntityLoading
+  const isLoading = mayListRules === undefined || found.isFetching || isEntityLoading
+
+  const matched = isKnown ? rulesByLogin(person, found.data.rules) : []
   const canRequire = offersFactor && entity && mayEnforce && matched.some(({ rules }) => rules.length === 0)
 
   function requirement(login: Login) {
-    if (!found.isSuccess) return <span className="muted">{found.isFetching ? '…' : 'Unknown: the rules could not be read'}</span>
+    if (!isKnown) return <span className="muted">{isLoading ? '…' : 'Unknown: the rules could not be read'}</span>
 
     const rules = matched.find((match) => match.login === login)?.rules
     if (!rules) return <span className="muted">Does not apply</span>
     if (rules.length > 0) return <Required rules={rules} />
+    if (dependsOnGroups(login, found.data.rules)) return <span className="muted">Depends on their groups at sign-in</span>
     if (!found.data.isComplete) return <span className="muted">Only if a parent namespace requires it</span>
     return <Badge>Not required</Badge>
   }
@@ -87,7 +95,7 @@ export function Logins({ person, offersFactor }: { person: Person; offersFactor:
 
 function UserLink({ login }: { login: Login }) {
   const namespace = useNamespace()
-  const { data } = useQuery(userOf(login))
+  const { data, isFetchedAfterMount } = useQuery(userOf(login))
   const params = { mount: mountName(login), of: 'users', name: username(login) }
 
   return (
@@ -95,7 +103,7 @@ function UserLink({ login }: { login: Login }) {
       <RecordLink path={userPath(login)} namespace={namespace} link={data ? { to: '/auth/$mount/$of/edit/$name', params } : undefined}>
         <Name>{login.name}</Name>
       </RecordLink>
-      {data === null && <Badge kind="warn">no such user</Badge>}
+      {data === null && isFetchedAfterMount && <Badge kind="warn">no such user</Badge>}
     </span>
   )
 }
@@ -117,7 +125,7 @@ function Required({ rules }: { rules: MfaapiEnforcementInfo[] }) {
   return (
     <span className="row">
       <Badge kind="good">Required</Badge>
-      <span className="muted">{[...new Set(choices)].join(', and ')}</span>
+      <span className="muted">{[...new Set(choices.filter(Boolean))].join(', and ')}</span>
     </span>
   )
 }

@@ -61,4 +61,7 @@ export async function requireFactor(client: QueryClient, entityId: string) {
   const free = await ifFree(path)
   if (!free) throw new NameTaken('rule', ownRuleName(entityId))
   await write(path, { mfa_method_ids: [await ensureMethod(client)], identity_entity_ids: [entityId] }, free)
+
+  // What was read above is outdated now. Invalidating it would not stop the next page from showing it first.
+  client.removeQueries({ queryKey: ['mfa'], type: 'inactive' })
 }

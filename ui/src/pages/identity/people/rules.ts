@@ -18,6 +18,12 @@ export const rulesByLogin = ({ logins, entity }: Person, rules: Rule[]) =>
     .filter((login) => login.mount_path && !/^(ns_)?token$/.test(login.mount_type))
     .map((login) => ({ login, rules: rules.filter((rule) => appliesTo(rule, login, entity)) }))
 
+/** These methods put a person into external groups during the login, before the enforcements are matched. */
+const groupMethods = ['ldap', 'oidc', 'jwt', 'github']
+
+export const dependsOnGroups = (login: Login, rules: Rule[]) =>
+  groupMethods.includes(login.mount_type) && rules.some((rule) => rule.identity_group_ids.length > 0)
+
 /** Each person has a separate enforcement. In a shared one, concurrent edits could drop somebody. */
 export const ownRuleName = (entityId: string) => `person-${entityId}`
 
