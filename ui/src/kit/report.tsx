@@ -3,7 +3,7 @@ import { Button, Note } from '.'
 // Parts that all reports share.
 
 export const firstLimit = 100
-const maxLimit = 10_000
+export const maxLimit = 10_000
 
 /** A response's warnings, which say when a report is incomplete. */
 export function Warnings({ of }: { of: string[] | null }) {

@@ -53,7 +53,11 @@ export const onePerson = inNamespace(async () => {
   await admin.getByLabel('Path', { exact: true }).fill('kv/db')
   await button(admin, 'Check').click()
 
-  const rows = admin.getByRole('list', { name: 'Who has access' }).locator('> li').filter({ hasText: 'editor' })
+  const table = admin.getByRole('region', { name: 'Who has access' })
+  await admin.getByText('Policies and groups that give access').click()
+  for (const summary of await table.locator('summary').all()) await summary.click()
+
+  const rows = admin.getByRole('list', { name: /^(Rules for|Policies and groups)/ }).locator('> li').filter({ hasText: 'editor' })
   const names = () => rows.locator('.break > .badge').evaluateAll((all) => all.map((badge) => `${badge.textContent} ${badge.nextElementSibling.textContent}`).sort())
   await eventually(names, [
     'person Ada Lovelace', 'person Ada Lovelace', 'person bob (userpass)', 'policy editor',

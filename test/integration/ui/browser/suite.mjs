@@ -55,6 +55,7 @@ import * as ssh from './ssh.mjs'
 import * as startPage from './start-page.mjs'
 import * as totp from './totp.mjs'
 import * as unsavedInput from './unsaved-input.mjs'
+import * as whoHasAccess from './who-has-access.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
@@ -248,6 +249,9 @@ const parts = {
     ['readers: one row each', secretReaders.oneRowEach],
     ['readers: in a namespace, and incomplete', secretReaders.inNamespace],
     ['audit log: hides only my browsing', secretReaders.hidesBrowsing],
+    ['who has access: one row each', whoHasAccess.oneRowEach],
+    ['people: access and last sign-in', whoHasAccess.people],
+    ['people: a new rule for a second factor', whoHasAccess.newRule],
     ['policies show their paths and holders', policyLists.pathsAndHolders],
     ['policies are chosen with chips', policyLists.chooseWithChips],
     ['a colleague joins, works and leaves', colleague.joinsAndLeaves],

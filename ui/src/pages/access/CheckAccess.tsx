@@ -80,7 +80,7 @@ export function CheckAccess() {
 
 function Result({ input, target }: { input: Input; target: Target }) {
   const query: AccessQuery = { path: input.path.replace(/^\/v1\//, ''), capability: input.capability, path_type: input.exact ? 'api' : undefined }
-  if (target === 'everyone') return <WhoHasAccess query={query} />
+  if (target === 'everyone') return <WhoHasAccess actions={{ [query.capability ?? 'access']: query }} />
   const { name } = input
   return (
     <Card title="Explanation">

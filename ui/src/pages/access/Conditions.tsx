@@ -7,16 +7,20 @@ const restrictions = {
   event_types: 'for certain event types',
 }
 
-/** The template values and constraints that limit an access. */
-export function Conditions({ grant }: { grant: Pick<Grant, 'if' | 'restrictions'> }) {
-  const conditions = [
-    ...Object.entries(grant.if ?? {}).map(([name, value]) => `if ${name} is "${value}"`),
-    ...(grant.restrictions ?? []).map((name) => restrictions[name]),
-  ]
-  if (conditions.length === 0) return null
+type Limited = Pick<Grant, 'if' | 'restrictions'>
+
+/** The template values and constraints that limit an access; '' if there are none. */
+export function conditionsOf(grant: Limited) {
+  const values = Object.entries(grant.if ?? {}).map(([name, value]) => `if ${name} is "${value}"`)
+  return [...values, ...(grant.restrictions ?? []).map((name) => restrictions[name])].join(' and ')
+}
+
+export function Conditions({ grant }: { grant: Limited }) {
+  const conditions = conditionsOf(grant)
+  if (!conditions) return null
   return (
     <p>
-      <b>Only</b> {conditions.join(' and ')}
+      <b>Only</b> {conditions}
     </p>
   )
 }

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { LinkProps } from '@tanstack/react-router'
 import type { Holder } from '../../api/generated'
 import { foldCase } from '../../api/names'
-import { type Mounts, mounts, useMay, useNamespace } from '../../api/queries'
+import { useMay, useNamespace } from '../../api/queries'
 import { Badge } from '../../kit'
 import { policyLink, RecordLink } from '../../kit/RecordLink'
 import { kinds } from '../auth/methods'
@@ -10,15 +10,15 @@ import { actorName } from '../identity/actorName'
 import { EntityName } from '../identity/EntityName'
 import { named } from '../identity/identity'
 import { isGenerated, labelOf } from '../identity/labels'
-import { kindOf, userMount } from './holders'
+import { isLoginToken, type Kind, kindOf, type Methods, methodOf, methodsIn, namespaceOf, userMount } from './holders'
 
 /** A policy, person, role, group, entity or token, with a link to its page and who is behind it. */
-export function HolderName({ holder }: { holder: Holder }) {
-  const { data } = useQuery({ ...mounts, refetchOnMount: false })
+export function HolderName({ holder, kind }: { holder: Holder; kind?: Kind }) {
+  const { data: methods = {} } = useQuery(methodsIn(namespaceOf(holder)))
   return (
     <div className="break">
-      <Badge>{kindOf(holder)}</Badge>{' '}
-      <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, data?.auth ?? {})}>
+      <Badge>{kind ?? kindOf(holder, methods)}</Badge>{' '}
+      <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, methods)}>
         <Name holder={holder} />
       </RecordLink>
       {holder.entity && !isNamedAfterEntity(holder) && (
@@ -35,8 +35,7 @@ export function HolderName({ holder }: { holder: Holder }) {
   )
 }
 
-const useIsLocal = (holder: Holder) => useNamespace() === (holder.namespace ?? '').replace(/\/$/, '')
-const isLoginToken = ({ kind, path }: Holder) => kind === 'token' && !path.startsWith('auth/token/')
+const useIsLocal = (holder: Holder) => useNamespace() === namespaceOf(holder)
 const isNamedAfterEntity = (holder: Holder) => isLoginToken(holder) || !!userMount(holder)
 
 function Name({ holder }: { holder: Holder }) {
@@ -85,7 +84,7 @@ function details({ kind, path, namespace, subjects, via, tokens = 0, accessor }:
   ].filter((line): line is string => !!line)
 }
 
-function holderLink({ kind, name, path }: Holder, methods: Mounts['auth']): LinkProps | undefined {
+function holderLink({ kind, name, path }: Holder, methods: Methods): LinkProps | undefined {
   if (kind === 'policy') return policyLink(name)
   if (kind === 'role') return roleLink(path, methods)
   if (kind === 'token') return undefined
@@ -93,12 +92,12 @@ function holderLink({ kind, name, path }: Holder, methods: Mounts['auth']): Link
 }
 
 /** Falls back to the auth method's page, for policies that its configuration grants. */
-function roleLink(path: string, methods: Mounts['auth']): LinkProps | undefined {
-  const found = Object.entries(methods).find(([prefix]) => path.startsWith(`auth/${prefix}`))
-  if (!found) return undefined
-  const [prefix, { type }] = found
-  const mount = prefix.slice(0, -1)
-  const rest = path.slice(`auth/${prefix}`.length)
+function roleLink(path: string, methods: Methods): LinkProps | undefined {
+  const method = methodOf({ path }, methods)
+  if (!method) return undefined
+
+  const { mount, type } = method
+  const rest = path.slice(`auth/${mount}/`.length)
   const of = kinds[type]?.items?.find((items) => rest.startsWith(`${items.path}/`))?.path
   return of ? { to: '/auth/$mount/$of/edit/$name', params: { mount, of, name: rest.slice(of.length + 1) } } : { to: '/auth/$mount', params: { mount } }
 }

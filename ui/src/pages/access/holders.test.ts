@@ -6,6 +6,7 @@ test.each([
   ['auth/github/map/users/', 'ada', 'github'],
   ['auth/github/map/users/', 'default', undefined],
   ['auth/ldap/groups/', 'users/ada', undefined],
+  ['auth/eu/users/', 'config', undefined],
   ['auth/users/role/', 'ada', undefined],
 ])('%s%s is a user of %s', (prefix, name, mount) => {
   expect(userMount({ kind: 'role', name, path: prefix + name })).toBe(mount)

@@ -1,11 +1,55 @@
+import { queryOptions } from '@tanstack/react-query'
+import { read } from '../../api/client'
 import type { Holder } from '../../api/generated'
+import { allows, capabilities } from '../../api/queries'
+import { session } from '../../api/session'
+
+// What kind of holder a report names. `vault policy who` uses the same rules.
+
+/** Auth methods by path, such as "userpass/". */
+export type Methods = Record<string, { type: string }>
+
+export const namespaceOf = (holder: Pick<Holder, 'namespace'>) => (holder.namespace ?? '').replace(/\/$/, '')
+
+/** The auth methods of a namespace that the token may see. Without them, a role stays a role. */
+export const methodsIn = (namespace: string) =>
+  queryOptions({
+    queryKey: ['mounts', 'auth', namespace],
+    staleTime: 30_000,
+    refetchOnWindowFocus: false,
+    queryFn: async ({ client, signal }): Promise<Methods> => {
+      const granted = namespace === session.namespace() ? await client.fetchQuery(capabilities(['sys/auth'])) : {}
+      if (allows(granted['sys/auth'], 'read')) return (await read('sys/auth', { signal })).data
+
+      return (await read('sys/internal/ui/mounts', { namespace, signal })).data.auth
+    },
+  })
+
+/** The auth method of a role, or the one that issued a token. A mount's path does not prove its type. */
+export function methodOf({ path }: Pick<Holder, 'path'>, methods: Methods) {
+  const found = Object.entries(methods).find(([mount]) => path.startsWith(`auth/${mount}`))
+  return found && { mount: found[0].slice(0, -1), type: found[1].type }
+}
+
+/** People use the JWT and certificate methods too. */
+export const isApplicationMethod = (type?: string) => type === 'approle' || type === 'kubernetes'
+
+/** "config" stands for a whole LDAP or GitHub mount, whose own path may end in users/. */
+const appliesToEveryone = ({ name, path }: Pick<Holder, 'name' | 'path'>) => path.endsWith('/map/users/default') || name === 'config'
 
 /** Reports list the users of userpass, LDAP and GitHub as roles. Returns such a user's mount, and undefined for any other holder. */
 export function userMount({ kind, name, path }: Pick<Holder, 'kind' | 'name' | 'path'>) {
-  const appliesToEveryone = path.endsWith('/map/users/default')
-  if (kind !== 'role' || appliesToEveryone || !path.endsWith(name)) return undefined
+  if (kind !== 'role' || appliesToEveryone({ name, path }) || !path.endsWith(name)) return undefined
 
   return /^auth\/(.+?)(\/map)?\/users\/$/.exec(path.slice(0, -name.length))?.[1]
 }
 
-export const kindOf = (holder: Holder) => (userMount(holder) ? 'person' : holder.kind)
+export const isLoginToken = ({ kind, path }: Holder) => kind === 'token' && !path.startsWith('auth/token/')
+
+export type Kind = Holder['kind'] | 'person' | 'application'
+
+export function kindOf(holder: Holder, methods: Methods = {}): Kind {
+  if (userMount(holder)) return 'person'
+  if (holder.kind === 'role' && isApplicationMethod(methodOf(holder, methods)?.type)) return 'application'
+  return holder.kind
+}

@@ -5,6 +5,7 @@ import type { AuditPage, SysAuditDevice } from '../../api/generated'
 import type { Mounts } from '../../api/queries'
 
 interface Auth {
+  client_token?: string
   display_name?: string
   policies?: string[]
   token_policies?: string[]

@@ -35,21 +35,37 @@ function queriesFor(kv: Kv, path: string): Record<string, AccessQuery> {
   }
 }
 
+const overview = 'read, write or delete'
+
+/** The requests that tell viewers from editors. Each costs a report. */
+function overviewOf(kv: Kv, queries: Record<string, AccessQuery>) {
+  const labels = ['read', 'update', 'patch', 'delete', 'destroy a version', 'delete all versions']
+  const actionOf = (label: string) => (label === 'delete' && !kv.v2 ? 'delete permanently' : label)
+  return Object.fromEntries(Object.entries(queries).flatMap(([label, query]) => (labels.includes(label) ? [[actionOf(label), query]] : [])))
+}
+
 /** Who has access to a secret. Users who may not see that get their own access. */
 export function AccessTab({ kv, path }: { kv: Kv; path: string }) {
-  const [selected, select] = useState('read')
+  const [selected, select] = useState(overview)
   const { data: granted, isPending } = useQuery(capabilities([whoPath]))
   const queries = queriesFor(kv, path)
-  const query = queries[selected]
+  const query = queries[selected] ?? queries.read
+  const mayList = allows(granted?.[whoPath], 'read', 'sudo')
+  const choices = [...(mayList ? [overview] : []), ...Object.keys(queries)]
   if (isPending || !query) return <Loading />
   return (
     <div className="stack">
       <div className="spread" style={{ alignItems: 'flex-end' }}>
-        <Select label="Capability" value={selected} onChange={select} options={Object.keys(queries).map((value) => ({ value, label: value }))} />
+        <Select
+          label="Capability"
+          value={choices.includes(selected) ? selected : 'read'}
+          onChange={select}
+          options={choices.map((value) => ({ value, label: value }))}
+        />
         <GiveAccess kv={kv} path={path} />
       </div>
-      {allows(granted?.[whoPath], 'read', 'sudo') ? (
-        <WhoHasAccess query={query} />
+      {mayList ? (
+        <WhoHasAccess actions={selected === overview ? overviewOf(kv, queries) : { [selected]: query }} />
       ) : (
         <Card title="Your access">
           <Explanation query={query} />

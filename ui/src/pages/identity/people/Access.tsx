@@ -1,7 +1,6 @@
-import { useQueries, useQueryClient } from '@tanstack/react-query'
+import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { write } from '../../../api/client'
-import { foldCase } from '../../../api/names'
 import { useMay } from '../../../api/queries'
 import { reread } from '../../../api/records'
 import { Button, Dialog, Loading, Table } from '../../../kit'
@@ -9,34 +8,9 @@ import PolicyField from '../../../kit/PolicyField'
 import { ActForm, Card } from '../../../kit/parts'
 import { namesOf } from '../../../kit/policyNames'
 import type { Entity } from '../identity'
-import { useGroups } from './Groups'
 import { HeldPolicy } from './HeldPolicy'
-import { applyEdit, externalLogins, hasPassword, mountName, type Person } from './person'
-import { userOf } from './users'
-
-/** Each policy of the person, with its sources. */
-function usePolicies({ entity, logins }: Person) {
-  const passwordLogins = logins.filter(hasPassword)
-  const users = useQueries({ queries: passwordLogins.map(userOf) })
-  const groups = useGroups(entity?.group_ids ?? [])
-
-  const sources = new Map<string, string[]>()
-  function add(policies: string[], source: string) {
-    for (const policy of new Set(policies.map(foldCase))) sources.set(policy, [...(sources.get(policy) ?? []), source])
-  }
-
-  add(entity?.policies ?? [], 'Given directly')
-  for (const { data } of groups) {
-    if (data) add(data.policies ?? [], `Group ${data.name}`)
-  }
-  for (const [i, login] of passwordLogins.entries()) {
-    const user = users[i]?.data
-    if (user) add([...(user.token_policies ?? []), ...(user.token_no_default_policy ? [] : ['default'])], `Login at ${mountName(login)}`)
-  }
-
-  const queries = [...users, ...groups]
-  return { rows: [...sources], isPending: queries.some((query) => query.isPending), isIncomplete: queries.some((query) => query.isError) }
-}
+import { applyEdit, externalLogins, mountName, type Person } from './person'
+import { usePolicies } from './usePolicies'
 
 export function Access({ person }: { person: Person }) {
   const [isEditing, setEditing] = useState(false)

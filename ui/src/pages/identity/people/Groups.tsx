@@ -1,23 +1,13 @@
 import { useQueries, useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { read } from '../../../api/client'
-import { limited } from '../../../api/limit'
 import { useMay } from '../../../api/queries'
 import { Button, Dialog } from '../../../kit'
 import { ActForm, Card } from '../../../kit/parts'
 import { type Entity, named } from '../identity'
 import { Pick } from '../Pick'
-import { changedGroups, checkGroups, setMember } from './membership'
+import { changedGroups, checkGroups, groupOf, setMember } from './membership'
 import { runSteps } from './steps'
-
-export const useGroups = (ids: string[]) =>
-  useQueries({
-    queries: ids.map((id) => ({
-      queryKey: ['identity', 'membership', id],
-      queryFn: async ({ signal }: { signal: AbortSignal }) => (await limited(signal, () => read(`identity/group/id/${id}`, { signal }))).data,
-    })),
-  })
 
 function useGroupName() {
   const { data } = useQuery({ ...named('group'), enabled: useMay('identity/group/id', 'list') })
@@ -27,7 +17,7 @@ function useGroupName() {
 export function Groups({ entity }: { entity: Entity }) {
   const [isEditing, setEditing] = useState(false)
   const mayEdit = useMay('identity/group/id/any', 'read', 'update')
-  const groups = useGroups(entity.group_ids)
+  const groups = useQueries({ queries: entity.group_ids.map(groupOf) })
   const nameOf = useGroupName()
 
   return (

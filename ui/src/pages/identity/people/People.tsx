@@ -1,15 +1,19 @@
-import { useQuery } from '@tanstack/react-query'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
 import { read } from '../../../api/client'
 import { limited } from '../../../api/limit'
 import { useMay } from '../../../api/queries'
-import { Badge, counted, Empty, Name, Note } from '../../../kit'
+import { Badge, Button, counted, Empty, Name, Note } from '../../../kit'
 import { Card, Loaded } from '../../../kit/parts'
+import { When } from '../../../kit/When'
 import { FilteredTable } from '../../lists/FilteredTable'
 import { Tags } from '../../lists/Tags'
 import { type Named, named } from '../identity'
+import { AccessSummary } from './AccessSummary'
 import { AddButton } from './AddButton'
-import { isPerson, type Login, mountName, userPath, withoutAlias } from './person'
+import { entityIds, isPerson, type Login, mountName, userPath, withoutAlias } from './person'
+import { type SignIns, signIns } from './signIns'
 import { allUsers } from './users'
 
 interface Row {
@@ -36,40 +40,88 @@ export function People() {
   return (
     <div className="stack">
       {unlisted.length > 0 && <Note>The users of {unlisted.join(', ')} could not be listed, so people who never signed in may be missing.</Note>}
-      <Loaded of={{ data: rows, error: entities.error, refetch: entities.refetch }}>
-        {(all) => (
-          <Card title={counted(all.length, 'person', 'people')} flush actions={<AddButton />}>
-            <FilteredTable
-              label="People"
-              one="person"
-              minRowsToFilter={1}
-              rows={all}
-              id={(row) => row.id}
-              text={(row) => [row.label, ...row.logins.map((login) => login.name)].join(' ')}
-              empty={
-                <Empty icon="people" title="No people yet">
-                  <p>Add a colleague. People who use LDAP or OIDC appear after their first sign-in.</p>
-                </Empty>
-              }
-              columns={[
-                { head: 'Name', cell: (row) => (row.user ? <UserName label={row.label} user={row.user} /> : <PersonName {...row} />) },
-                { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') || <span className="muted">no login</span> },
-                { head: 'Groups', cell: (row) => !row.user && <GroupNames id={row.id} /> },
-              ]}
-            />
-          </Card>
-        )}
-      </Loaded>
+      <Loaded of={{ data: rows, error: entities.error, refetch: entities.refetch }}>{(all) => <PeopleTable rows={all} />}</Loaded>
     </div>
   )
 }
 
-function useEntity(id: string) {
+/** Each round scans a few MiB of every node's audit log. */
+const firstRounds = 4
+
+function PeopleTable({ rows }: { rows: Row[] }) {
+  const [rounds, setRounds] = useState(firstRounds)
+  const mounts = new Set(rows.flatMap((row) => row.logins.map((login) => login.mount_path)).filter((path) => path && path !== 'auth/token/'))
+  const found = useQuery({ ...signIns([...mounts].sort(), rounds), enabled: rows.length > 0, placeholderData: keepPreviousData })
+
+  return (
+    <Card title={counted(rows.length, 'person', 'people')} flush actions={<AddButton />}>
+      <FilteredTable
+        label="People"
+        one="person"
+        minRowsToFilter={1}
+        rows={rows}
+        id={(row) => row.id}
+        text={(row) => [row.label, ...row.logins.map((login) => login.name)].join(' ')}
+        empty={
+          <Empty icon="people" title="No people yet">
+            <p>Add a colleague. People who use LDAP or OIDC appear after their first sign-in.</p>
+          </Empty>
+        }
+        columns={[
+          { head: 'Name', cell: (row) => (row.user ? <UserName label={row.label} user={row.user} /> : <PersonName {...row} />) },
+          { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') || <span className="muted">no login</span> },
+          { head: 'Groups', cell: (row) => !row.user && <GroupNames id={row.id} /> },
+          { head: 'Access', cell: (row) => (row.user ? <AccessSummary person={row} /> : <EntityAccess {...row} />) },
+          { head: 'Last sign-in', cell: (row) => (found.isPending ? <span className="muted">…</span> : <LastSignIn row={row} known={found.data} />) },
+        ]}
+      />
+      {found.data && rows.length > 0 && (
+        <div className="list-bar">
+          <p className="small muted grow">{describeSources(found.data)}</p>
+          {found.data.hasMore && (
+            <Button small busy={found.isFetching} onPress={() => setRounds(rounds * 8)}>
+              Search further
+            </Button>
+          )}
+        </div>
+      )}
+    </Card>
+  )
+}
+
+function describeSources({ sources, gaps }: SignIns) {
+  const summary = sources.length > 0 ? `Sign-ins come from ${sources.join(' and ')}, so some may be missing.` : 'Sign-ins are unknown.'
+  return [summary, ...gaps].join(' ')
+}
+
+function LastSignIn({ row, known }: { row: Row; known?: SignIns }) {
+  const { data: entity } = useEntity(row.user ? undefined : row.id)
+  if (!known?.sources.length) return <span className="muted">unknown</span>
+
+  const ids = entity ? entityIds(entity) : [row.id]
+  const [latest] = ids.flatMap((id) => known.byEntity.get(id) ?? []).sort((a, b) => b.time - a.time)
+  if (!latest) return <span className="muted">none found</span>
+
+  return (
+    <span>
+      <When at={latest.time} />
+      {!latest.isLatest && <span className="muted nowrap"> or later</span>}
+    </span>
+  )
+}
+
+function EntityAccess({ id, label }: Row) {
+  const { data: entity, isFetching } = useEntity(id)
+  if (!entity) return <span className="muted">{isFetching ? '…' : 'unknown'}</span>
+  return <AccessSummary person={{ label, entity, logins: entity.aliases }} />
+}
+
+function useEntity(id?: string) {
   const path = `identity/entity/id/${id}` as const
   return useQuery({
     queryKey: ['identity', 'row', id],
     queryFn: async ({ signal }) => (await limited(signal, () => read(path, { signal }))).data,
-    enabled: useMay(path, 'read'),
+    enabled: useMay(id ? path : '', 'read'),
     refetchOnWindowFocus: false,
   })
 }

@@ -1,7 +1,14 @@
-import type { QueryClient } from '@tanstack/react-query'
+import { type QueryClient, queryOptions } from '@tanstack/react-query'
 import { read, write } from '../../../api/client'
+import { limited } from '../../../api/limit'
 import { reread } from '../../../api/records'
 import { requireRights } from './rights'
+
+export const groupOf = (id: string) =>
+  queryOptions({
+    queryKey: ['identity', 'membership', id],
+    queryFn: async ({ signal }) => (await limited(signal, () => read(`identity/group/id/${id}`, { signal }))).data,
+  })
 
 export const changedGroups = (before: string[], after: string[]) => [...before, ...after].filter((id) => before.includes(id) !== after.includes(id))
 

@@ -3,7 +3,7 @@ import type { MfaapiEnforcementInfo as Rule } from '../../../api/generated'
 import type { Identity } from '../../../api/session'
 import type { Entity } from '../identity'
 import { applyEdit, hasPassword, isPerson, isSelf, ownsToken, withoutAlias } from './person'
-import { appliesTo, isOwnRule } from './rules'
+import { appliesTo, dependsOnGroups, isOwnRule } from './rules'
 
 const login = { name: 'Ada', mount_accessor: 'accessor', mount_path: 'auth/staff/', mount_type: 'userpass' }
 const entity = { id: 'id', merged_entity_ids: ['merged'], group_ids: ['group'] } as Entity
@@ -47,6 +47,11 @@ test('an enforcement applies through any of its lists', () => {
     expect(appliesTo(rule({ [field]: [value] }), login, entity)).toBe(true)
     expect(appliesTo(rule({ [field]: ['other'] }), login, entity)).toBe(false)
   }
+})
+
+test('a group’s enforcement may apply to a login that brings its groups', () => {
+  const rules = [rule({ identity_group_ids: ['external'] })]
+  expect([login, { ...login, mount_type: 'ldap' }].map((each) => dependsOnGroups(each, rules))).toEqual([false, true])
 })
 
 test('only the unchanged rule of a person is deleted with them', () => {

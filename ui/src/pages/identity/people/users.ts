@@ -36,7 +36,7 @@ export const userOf = (login: Login) =>
     staleTime: 0,
     queryFn: async ({ signal }) => {
       try {
-        return (await readIn('auth/userpass', login.mount_path, `users/${username(login)}`, { signal })).data
+        return (await limited(signal, () => readIn('auth/userpass', login.mount_path, `users/${username(login)}`, { signal }))).data
       } catch (error) {
         if (isMissing(error)) return null
         throw error
