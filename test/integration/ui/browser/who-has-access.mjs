@@ -95,7 +95,7 @@ export const people = inNamespace('sign-ins', async ({ namespace, post, signIn }
   await post('sys/policies/acl/helper', policy(rights))
   const helper = await enter((await post('auth/token/create', { policies: ['helper'] })).auth.client_token, `/identity?namespace=${namespace}`)
   const unread = 'a login or group could not be read'
-  await shows(helper, [`ada (userpass) | ${unread} | none found`, `bob (userpass) | ${unread} | TIME or later`, `grace | ${unread} | none found`])
+  await shows(helper, [`ada (userpass) | ${unread} | unknown`, `bob (userpass) | ${unread} | TIME or later`, `grace | ${unread} | unknown`])
   await helper.getByText('The audit log was not searched').waitFor()
 })
 

@@ -57,7 +57,7 @@ export function WhoHasAccess({ actions }: { actions: Actions }) {
             <div className="card-body">
               {sources.length > 0 && <GrantRules summary="Policies and groups that give access" label="Policies and groups" grants={sources} />}
               <div className="small">
-                <Omissions of={capability ? omissions : [`Only these were checked: ${Object.keys(actions).join(', ')}.`, ...omissions]} warnings={warnings} />
+                <Omissions of={capability ? omissions : [`It checks who can ${listed(Object.keys(actions))}.`, ...omissions]} warnings={warnings} />
               </div>
             </div>
           </>

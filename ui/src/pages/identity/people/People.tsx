@@ -55,6 +55,16 @@ function PeopleTable({ rows }: { rows: Row[] }) {
 
   return (
     <Card title={counted(rows.length, 'person', 'people')} flush actions={<AddButton />}>
+      {found.data && rows.length > 0 && (
+        <div className="list-bar">
+          <p className="small muted grow">{describeSources(found.data)}</p>
+          {found.data.hasMore && (
+            <Button small busy={found.isFetching} onPress={() => setRounds(rounds * 8)}>
+              Search further
+            </Button>
+          )}
+        </div>
+      )}
       <FilteredTable
         label="People"
         one="person"
@@ -75,16 +85,6 @@ function PeopleTable({ rows }: { rows: Row[] }) {
           { head: 'Last sign-in', cell: (row) => (found.isPending ? <span className="muted">…</span> : <LastSignIn row={row} known={found.data} />) },
         ]}
       />
-      {found.data && rows.length > 0 && (
-        <div className="list-bar">
-          <p className="small muted grow">{describeSources(found.data)}</p>
-          {found.data.hasMore && (
-            <Button small busy={found.isFetching} onPress={() => setRounds(rounds * 8)}>
-              Search further
-            </Button>
-          )}
-        </div>
-      )}
     </Card>
   )
 }
@@ -96,11 +96,11 @@ function describeSources({ sources, gaps }: SignIns) {
 
 function LastSignIn({ row, known }: { row: Row; known?: SignIns }) {
   const { data: entity } = useEntity(row.user ? undefined : row.id)
-  if (!known?.sources.length) return <span className="muted">unknown</span>
+  if (!known) return <span className="muted">unknown</span>
 
   const ids = entity ? entityIds(entity) : [row.id]
   const [latest] = ids.flatMap((id) => known.byEntity.get(id) ?? []).sort((a, b) => b.time - a.time)
-  if (!latest) return <span className="muted">none found</span>
+  if (!latest) return <span className="muted">{known.gaps.length > 0 ? 'unknown' : 'none found'}</span>
 
   return (
     <span>
