@@ -19,7 +19,7 @@ if (shots) mkdirSync(shots, { recursive: true })
 // It heeds only the last --disable-features, which is this one.
 const switchedOff = ['ScriptStreaming', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose', 'HttpsUpgrades', 'HttpsFirstBalancedModeAutoEnable',
   'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'AvoidCorsURLLoaderRestartOnRedirect', 'TcpPortRandomizationWin', 'OptimizationHints',
-  'NetworkTimeServiceQuerying', 'AimEnabled', 'PreconnectToSearch', 'msForceBrowserSignIn', 'msEdgeUpdateLaunchServicesPreferredVersion']
+  'NetworkTimeServiceQuerying', 'AimEnabled', 'PreconnectToSearch', 'msForceBrowserSignIn', 'msEdgeUpdateLaunchServicesPreferredVersion', 'SuppressFullscreenFromUnfocusedView']
 // One process for all pages: what one has compiled is there for the next. V8 optimizes no code: pages live too briefly to gain from that.
 const launched = ['--no-sandbox', '--disable-dev-shm-usage', '--renderer-process-limit=1', '--js-flags=--no-opt,--no-maglev', '--disable-features=' + switchedOff]
 export const browser = await chromium.launch({ executablePath: process.env.SHELL_OF_CHROMIUM, args: launched })
