@@ -72,6 +72,7 @@ export async function folder() {
   await dialog.getByRole('button', { name: 'Move or rename' }).click()
   await dialog.getByLabel('New folder').fill('other')
   await dialog.getByRole('button', { name: 'Move', exact: true }).click()
+  await page.getByRole('heading', { name: 'Move the folder old to other/?', exact: true }).waitFor()
   await confirm(page, 'Move')
   await dialog.getByText('A different secret already exists at secret/other/a').waitFor()
   await both(page, 'move-folder')
