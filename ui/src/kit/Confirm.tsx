@@ -18,6 +18,7 @@ export function Confirm({
   onClose,
   typed,
   waits,
+  disabled,
   look = 'danger',
 }: {
   title: string
@@ -27,6 +28,7 @@ export function Confirm({
   onClose: () => void
   typed?: string
   waits?: boolean
+  disabled?: boolean
   look?: Look
 }) {
   const [busy, setBusy] = useState(false)
@@ -59,7 +61,7 @@ export function Confirm({
         <Button onPress={onClose} isDisabled={locked} autoFocus={!typed}>
           Cancel
         </Button>
-        <Button look={look} busy={busy} isDisabled={typed !== undefined && visible(word) !== shown} onPress={go}>
+        <Button look={look} busy={busy} isDisabled={disabled || (typed !== undefined && visible(word) !== shown)} onPress={go}>
           {action}
         </Button>
       </div>

@@ -1,5 +1,5 @@
-// Comparing environments, and copying a value between them.
-import { absent, api, both, button, check, enter, equal, eventually, keys, lacksSecret, nodes, settled, signIn, tokenWith } from './lib.mjs'
+// Comparing environments, and filling their gaps.
+import { absent, api, both, button, check, enter, equal, eventually, expect, keys, lacksSecret, nodes, settled, signIn, tokenWith } from './lib.mjs'
 
 const table = (page) => page.getByRole('region', { name: 'Comparison' })
 const dialog = (page) => page.getByRole('alertdialog')
@@ -22,6 +22,7 @@ export async function compareColumns(page, columns) {
 export async function fillGap(page, key, path) {
   const add = button(page, `Add ${key} in ${path}`)
   await add.click()
+  await button(page, 'A copy').click()
   await button(page, 'Copy value').click()
   await dialog(page).waitFor({ state: 'detached' })
   await add.waitFor({ state: 'detached' })
@@ -59,7 +60,7 @@ export const folders = withMount('kv-v2', async () => {
   const limits = '"limits":[9007199254740993,1.0,{"max":null}]'
   await rawJson('POST', 'dev/db', `{"data":{${limits},"password":"hush-dev","user":"hush"}}`)
   await put('staging/db', { password: 'hush-staging', user: 'hush' })
-  await put('prod/db', { password: 'hush-prod', user: 'hush' })
+  await put('prod/db', { password: 'hush-staging', user: 'hush' })
   await put('dev/mail/smtp%20%231', { token: 'hush-mail' })
   await put('staging/mail/smtp%20%231', { token: 'hush-mail' })
   await api('DELETE', 'envs/data/shop/staging/mail/smtp%20%231')
@@ -75,7 +76,7 @@ export const folders = withMount('kv-v2', async () => {
   await button(page, 'Read and compare').click()
   await eventually(() => rows(page), [
     'db limits | Present | Missing Add… | Missing Add…',
-    'db password | Value A Replace… | Value B Replace… | Value C Replace…',
+    'db password | Own value | Shared with prod Replace… | Shared with staging Replace…',
     'db user | Same | Same | Same',
     'mail/smtp #1 token | Present | Deleted | Missing Add…',
   ], 'the table')
@@ -88,20 +89,24 @@ export const folders = withMount('kv-v2', async () => {
   await eventually(() => page.evaluate(() => document.activeElement.closest('td')?.dataset.head), 'prod/', 'the focused column')
 
   await page.setViewportSize({ width: 360, height: 720 })
-  await page.getByLabel('Only gaps and differences').check()
-  await eventually(async () => (await rows(page)).length, 3, 'rows with gaps or differences')
+  await button(page, 'Gaps (2)').click()
+  await eventually(() => rows(page), ['db limits | Same as prod | Missing Add… | Same as dev', 'mail/smtp #1 token | Present | Deleted | Missing Add…'], 'the gaps')
   await both(page, 'compare-phone', { fullPage: true })
 
-  await button(page, 'Replace password in shop/prod/db').click()
-  await dialog(page).getByText('This replaces the current value.').waitFor()
-  await page.getByLabel('Copy from').selectOption('envs/shop/dev/db (value A)')
-  await both(page, 'compare-replace')
+  await button(page, 'Shared passwords (1)').click()
+  await eventually(async () => (await rows(page)).length, 1, 'rows with a shared password')
   await lacksSecret(page, 'hush', 'a value is in the DOM')
+  await button(page, 'Replace password in shop/prod/db').click()
+  await expect(button(page, 'Replace value'), 'an empty value').toBeDisabled()
+  await dialog(page).getByLabel('Value', { exact: true }).fill('hush-prod')
+  await both(page, 'compare-replace')
   await button(page, 'Replace value').click()
-  await dialog(page).waitFor({ state: 'detached' })
+  await page.getByText('No shared passwords found').waitFor()
+  await button(page, 'All (4)').click()
+  await eventually(async () => (await rows(page))[1], 'db password | Own value | Own value | Own value', 'different passwords')
 
   const stored = await rawJson('GET', 'prod/db')
-  for (const pair of [limits, '"password":"hush-dev"', '"user":"hush"']) check(stored.includes(pair), `${stored} lacks ${pair}`)
+  for (const pair of [limits, '"password":"hush-prod"', '"user":"hush"']) check(stored.includes(pair), `${stored} lacks ${pair}`)
 
   await fillGap(page, 'token', 'shop/prod/mail/smtp #1')
   equal(await get('prod/mail/smtp%20%231'), { token: 'hush-mail' }, 'the created secret')
@@ -109,6 +114,58 @@ export const folders = withMount('kv-v2', async () => {
   await page.getByRole('link', { name: 'Back to list' }).click()
   await page.getByRole('link', { name: 'Compare', exact: true }).click()
   await button(page, 'Read and compare').waitFor()
+})
+
+export const ownValues = withMount('kv-v2', async () => {
+  const settings = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`setting_${i}`, 'on']))
+  await put('dev/db', { ...settings, password: 'hush-dev', port: 5432, token: 'hush-token' })
+  await put('prod/db', settings)
+  const value = (page) => dialog(page).getByLabel('Value', { exact: true })
+
+  const page = await enter(keys.root, folder)
+  await compareColumns(page, ['dev/', 'prod/'])
+  await table(page).locator('tbody tr').last().scrollIntoViewIfNeeded()
+  await expect(table(page).locator('tbody tr').first()).not.toBeInViewport()
+  const coversHeader = (header) => {
+    const { x, y, width, height } = header.getBoundingClientRect()
+    return document.elementFromPoint(x + width / 2, y + height / 2) !== header
+  }
+  await eventually(() => page.getByRole('columnheader', { name: 'prod/' }).evaluate(coversHeader), false, 'the header is out of view')
+
+  await button(page, 'Add password in shop/prod/db').click()
+  await button(page, 'A copy').click()
+  await dialog(page).getByText('Production would share this password').waitFor()
+  await button(page, 'Its own value').click()
+  await dialog(page).getByRole('button', { name: /^Generate/ }).click()
+  await page.getByRole('menuitem', { name: /32 letters/ }).click()
+  await expect(value(page)).toHaveValue(/^\w{32}$/)
+  const password = await value(page).inputValue()
+  await both(page, 'compare-own-value', { colours: true })
+
+  // After a change to another key, the second attempt keeps both.
+  await put('prod/db', { theirs: '1' })
+  await button(page, 'Add value').click()
+  await dialog(page).getByText('changed after you compared it').waitFor()
+  await button(page, 'Add value').click()
+  await dialog(page).waitFor({ state: 'detached' })
+
+  await button(page, 'Add port in shop/prod/db').click()
+  await button(page, 'Its own value').click()
+  await value(page).fill('6432')
+  await button(page, 'Add value').click()
+  await dialog(page).waitFor({ state: 'detached' })
+  equal(await get('prod/db'), { password, port: 6432, theirs: '1' }, 'the secret with its own values')
+
+  // No attempt replaces a value that someone else added.
+  await button(page, 'Add token in shop/prod/db').click()
+  await value(page).fill('mine')
+  await put('prod/db', { token: 'theirs' })
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await button(page, 'Add value').click()
+    await settled(page)
+    await dialog(page).getByText('changed after you compared it').waitFor()
+  }
+  equal(await get('prod/db'), { token: 'theirs' }, 'the concurrent write')
 })
 
 export const guards = withMount('kv-v2', async () => {

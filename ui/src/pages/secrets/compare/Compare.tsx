@@ -4,7 +4,7 @@ import { useSession } from '../../../api/queries'
 import { Button, Check, counted, Loading, Name, Note, Problem, SearchField, Segments } from '../../../kit'
 import { holds, type Kv } from '../kv'
 import { ComparisonTable } from './ComparisonTable'
-import { candidates, type Layout, maxColumns, suggestColumns, suggestLayout } from './columns'
+import { candidates, type Layout, maxColumns, separatesProduction, suggestColumns, suggestLayout } from './columns'
 import type { Comparison, Scope } from './read'
 import { useComparison } from './useComparison'
 import './compare.css'
@@ -75,7 +75,7 @@ function Results({ scope, layout }: { scope: Scope; layout: Layout }) {
         {busy ? (
           <Loading what="Reading secrets" />
         ) : (
-          <span className="small muted">{isValid ? 'Values stay hidden. In a row, equal values share a letter.' : `Choose 2 to ${maxColumns} ${layout}.`}</span>
+          <span className="small muted">{isValid ? describeChecks(scope.columns) : `Choose 2 to ${maxColumns} ${layout}.`}</span>
         )}
       </div>
       {comparison && (
@@ -86,6 +86,11 @@ function Results({ scope, layout }: { scope: Scope; layout: Layout }) {
       )}
     </>
   )
+}
+
+function describeChecks(columns: string[]) {
+  if (separatesProduction(columns)) return 'Finds missing keys, and passwords that production shares. Values stay hidden.'
+  return 'Finds missing keys. Values stay hidden. To find shared passwords, compare one named prod with another environment.'
 }
 
 /** Reports the folders and secrets that were not compared. */

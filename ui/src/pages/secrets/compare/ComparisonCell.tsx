@@ -1,31 +1,36 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { capabilities } from '../../../api/queries'
-import { Badge, Button, Icon } from '../../../kit'
+import { Badge, Button, Name } from '../../../kit'
 import { visible } from '../../../kit/visible'
 import { at, type Kv } from '../kv'
-import type { CopyOffer } from './CopyDialog'
-import { planCopy } from './copy'
-import { type Cell, isSame, type Row, sourcesFor } from './rows'
+import { type Cell, type Row, sourcesFor } from './rows'
+import type { Offer } from './ValueDialog'
+import { mayWrite } from './write'
 
 interface Props {
   kv: Kv
   row: Row
   cell: Cell
   busy: boolean
-  onCopy: (offer: CopyOffer, button: Element) => void
+  onOffer: (offer: Offer, button: Element) => void
 }
 
-export function ComparisonCell({ kv, row, cell, busy, onCopy }: Props) {
+export function ComparisonCell({ kv, row, cell, busy, onOffer }: Props) {
   const { key = '' } = row
-  const { path } = cell.reading
-  const sources = sourcesFor(row, cell)
-
-  const apiPath = at.data(kv, path)
-  const { data: granted } = useQuery({ ...capabilities([apiPath]), enabled: sources.length > 0 })
-  const copies = sources.flatMap((source) => planCopy(kv, key, source.reading, cell.reading, granted?.[apiPath]) ?? [])
-
+  const { reading } = cell
   const isGap = cell.state === 'missing'
+  const needsValue = row.key !== undefined && (isGap || cell.sharedWith.length > 0)
+
+  const apiPath = at.data(kv, reading.path)
+  const { data: granted } = useQuery({ ...capabilities([apiPath]), enabled: needsValue })
+  const target = { kv, key, reading, granted: granted?.[apiPath] }
+
+  function offer(button: Element) {
+    const sources = sourcesFor(row, cell).filter((source) => mayWrite(target, source.reading.data[key]))
+    onOffer({ row, cell, target, sources }, button)
+  }
+
   const action = isGap ? 'Add' : 'Replace'
   const canOpen = ['found', 'deleted', 'destroyed'].includes(cell.state)
   const status = <Status row={row} cell={cell} />
@@ -33,20 +38,14 @@ export function ComparisonCell({ kv, row, cell, busy, onCopy }: Props) {
   return (
     <div className="compare-cell" tabIndex={-1}>
       {canOpen ? (
-        <Link to="/secrets/$mount/show/$" params={{ mount: kv.mount, _splat: path }} title={`Open ${visible(path)}`}>
+        <Link to="/secrets/$mount/show/$" params={{ mount: kv.mount, _splat: reading.path }} title={`Open ${visible(reading.path)}`}>
           {status}
         </Link>
       ) : (
         status
       )}
-      {copies.length > 0 && (
-        <Button
-          small
-          look={isGap ? undefined : 'quiet'}
-          aria-label={`${action} ${visible(key)} in ${visible(path)}`}
-          isDisabled={busy}
-          onPress={(event) => onCopy({ row, copies }, event.target)}
-        >
+      {needsValue && mayWrite(target, '') && (
+        <Button small aria-label={`${action} ${visible(key)} in ${visible(reading.path)}`} isDisabled={busy} onPress={(event) => offer(event.target)}>
           {action}…
         </Button>
       )}
@@ -56,16 +55,17 @@ export function ComparisonCell({ kv, row, cell, busy, onCopy }: Props) {
 
 const unknownLabels = { deleted: 'Deleted', destroyed: 'Destroyed', denied: 'No access', failed: 'Read failed' }
 
+const names = (columns: string[]) => columns.map((column) => visible(column.replace(/\/$/, ''))).join(', ')
+
 function Status({ row, cell }: { row: Row; cell: Cell }) {
   if (cell.state === 'missing') return <Badge kind="bad">Missing</Badge>
   if (cell.state !== 'found') return <Badge>{unknownLabels[cell.state]}</Badge>
   if (row.key === undefined) return 'No keys'
-  if (row.differs) return <Badge kind="warn">Value {cell.letter}</Badge>
-  if (!isSame(row)) return 'Present'
-  return (
-    <>
-      <Icon name="check" size={14} />
-      Same
-    </>
-  )
+  if (cell.sharedWith.length > 0) return <Badge kind="warn">{`Shared with ${names(cell.sharedWith)}`}</Badge>
+
+  if (cell.equalTo.length === row.cells.length - 1) return 'Same'
+  if (cell.equalTo.length > 0) return <Name>{`Same as ${names(cell.equalTo)}`}</Name>
+
+  const hasOtherValue = row.cells.some((other) => other !== cell && other.state === 'found')
+  return hasOtherValue && !row.hasUnknown ? 'Own value' : 'Present'
 }

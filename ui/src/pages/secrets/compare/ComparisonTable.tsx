@@ -1,29 +1,38 @@
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { foldForSearch } from '../../../api/names'
-import { Button, Check, type Column, counted, Empty, Name, SearchField, Table } from '../../../kit'
+import { Button, type Column, counted, Empty, Name, SearchField, Segments, Table } from '../../../kit'
 import { visible } from '../../../kit/visible'
 import { holds } from '../kv'
 import { ComparisonCell } from './ComparisonCell'
-import { CopyDialog, type CopyOffer } from './CopyDialog'
-import type { Comparison, Scope } from './read'
-import { isSame, type Row, rowsOf } from './rows'
+import { separatesProduction } from './columns'
+import type { Comparison, Scope, SecretSet } from './read'
+import { type Row, rowsOf } from './rows'
+import { type Offer, ValueDialog } from './ValueDialog'
 
 const pageSize = 100
+
+const views = {
+  all: { label: 'All', includes: () => true, empty: 'No keys to show' },
+  gaps: { label: 'Gaps', includes: (row: Row) => row.hasGap, empty: 'No gaps in the compared keys' },
+  shared: { label: 'Shared passwords', includes: (row: Row) => row.sharesPassword, empty: 'No shared passwords found in the compared keys' },
+  unknown: { label: 'Not compared', includes: (row: Row) => row.hasUnknown, empty: 'No keys to show' },
+}
+type View = keyof typeof views
 
 interface Props {
   scope: Scope
   comparison: Comparison
   busy: boolean
-  refresh: (secret: string) => Promise<void>
+  refresh: (secret: string) => Promise<SecretSet>
 }
 
 export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
   const [filter, setFilter] = useState('')
-  const [hideSame, setHideSame] = useState(false)
+  const [view, setView] = useState<View>('all')
   const [limit, setLimit] = useState(pageSize)
-  const [offer, setOffer] = useState<CopyOffer>()
+  const [offer, setOffer] = useState<Offer>()
 
-  // A copy can remove the button that opened its dialog, and even the row.
+  // Saving can remove the button that opened its dialog, and even the row.
   const card = useRef<HTMLDivElement>(null)
   const opener = useRef<HTMLElement>(null)
   useEffect(() => {
@@ -32,23 +41,31 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
     target?.focus({ preventScroll: true })
   }, [offer])
 
-  function openDialog(next: CopyOffer, button: Element) {
+  function openDialog(next: Offer, button: Element) {
     opener.current = button.parentElement
     setOffer(next)
   }
 
-  // A slow copy can finish after the user has opened the next dialog.
+  // A slow write can finish after the user has opened the next dialog.
   const closeDialog = () => setOffer((current) => (current === offer ? undefined : current))
 
-  const rows = useMemo(() => comparison.secrets.flatMap(rowsOf), [comparison.secrets])
+  const rows = useMemo(() => comparison.secrets.flatMap((secret) => rowsOf(secret, scope.columns)), [comparison.secrets, scope.columns])
   const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, foldForSearch(filter.trim())))
-  const shown = hideSame ? matches.filter((row) => !isSame(row)) : matches
+  const shown = matches.filter(views[view].includes)
+
+  const offered: View[] = ['all', 'gaps']
+  if (separatesProduction(scope.columns)) offered.push('shared')
+  if (view === 'unknown' || rows.some(views.unknown.includes)) offered.push('unknown')
+  const options = offered.map((value) => {
+    const { label, includes } = views[value]
+    return { value, label: `${label} (${matches.filter(includes).length.toLocaleString('en')})` }
+  })
 
   const columns: Column<Row>[] = scope.columns.map((head, index) => ({
     head: visible(head),
     cell: (row) => {
       const cell = row.cells[index]
-      return cell && <ComparisonCell kv={scope.kv} row={row} cell={cell} busy={busy} onCopy={openDialog} />
+      return cell && <ComparisonCell kv={scope.kv} row={row} cell={cell} busy={busy} onOffer={openDialog} />
     },
   }))
 
@@ -56,19 +73,14 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
     <div className="card compare-table" ref={card} tabIndex={-1}>
       <div className="card-head">
         <SearchField label="Filter keys" value={filter} onChange={setFilter} />
-        <Check checked={hideSame} onChange={setHideSame}>
-          Only gaps and differences
-        </Check>
-        <span className="small muted" role="status">
-          {summarize(rows)}
-        </span>
+        <Segments label="Show" value={view} options={options} onChange={setView} />
       </div>
       <Table
         label="Comparison"
         rows={shown.slice(0, limit)}
         id={(row) => row.id}
         columns={[{ head: 'Key', cell: (row) => <RowName row={row} /> }, ...columns]}
-        empty={<Empty icon="search" title={matches.length === 0 ? 'No keys to show' : 'No differences in the compared keys'} />}
+        empty={<Empty icon="search" title={views[matches.length === 0 ? 'all' : view].empty} />}
       />
       {shown.length > limit && (
         <div className="browse-more">
@@ -77,7 +89,7 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
           </Button>
         </div>
       )}
-      {offer && <CopyDialog kv={scope.kv} offer={offer} refresh={refresh} onClose={closeDialog} />}
+      {offer && <ValueDialog offer={offer} refresh={refresh} onClose={closeDialog} />}
     </div>
   )
 }
@@ -97,17 +109,4 @@ function RowName({ row }: { row: Row }) {
       )}
     </span>
   )
-}
-
-function summarize(rows: Row[]) {
-  const counts = {
-    'with gaps': rows.filter((row) => row.hasGap).length,
-    different: rows.filter((row) => row.differs).length,
-    'not fully compared': rows.filter((row) => row.hasUnknown).length,
-    same: rows.filter(isSame).length,
-  }
-  return Object.entries(counts)
-    .filter(([, count]) => count > 0)
-    .map(([label, count]) => `${count.toLocaleString('en')} ${label}`)
-    .join(' · ')
 }

@@ -4,12 +4,23 @@ export const maxColumns = 6
 export type Layout = 'folders' | 'secrets'
 
 /** Common names of environments, in the order in which a change reaches them. */
-const stages = [/\b(local|dev|development)\b/i, /\b(test|testing|qa|uat)\b/i, /\b(stg|stage|staging|preprod)\b/i, /\b(prd|prod|production)\b/i]
+const stages = [
+  /\b(local|dev|development)\b/i,
+  /\b(test|testing|qa|uat)\b/i,
+  /\b(stg|stage|staging|(pre|non)\W?(prd|prod|production))\b/i,
+  /\b(prd|prod|production|live)\b/i,
+]
 
 function stageOf(name: string) {
-  const index = stages.findIndex((stage) => stage.test(name))
+  const words = name.replaceAll('_', ' ')
+  const index = stages.findIndex((stage) => stage.test(words))
   return index < 0 ? stages.length : index
 }
+
+export const isProduction = (name: string) => stageOf(name) === stages.length - 1
+
+/** Whether the columns have both production and another environment, so that they can share a password. */
+export const separatesProduction = (columns: string[]) => columns.some(isProduction) && !columns.every(isProduction)
 
 const isEnvironment = (name: string) => stageOf(name) < stages.length
 

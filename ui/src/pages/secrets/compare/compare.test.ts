@@ -1,10 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { parse } from '../../../api/json'
 import type { Data } from '../data'
-import { suggestColumns, suggestLayout } from './columns'
-import { type Copy, copyValue, planCopy } from './copy'
+import { isProduction, suggestColumns, suggestLayout } from './columns'
+import { passwordIn } from './passwords'
 import { batchSize, notStarted, type Reading, readBatch, readOne } from './read'
-import { isSame, rowsOf, sourcesFor } from './rows'
+import { rowsOf, sourcesFor } from './rows'
+import { copyValue, rebased, type Target } from './write'
 
 vi.mock('../../../api/session', () => ({ session: { token: () => 'token', namespace: () => '', signal: () => undefined } }))
 afterEach(() => vi.unstubAllGlobals())
@@ -16,7 +17,8 @@ const { signal } = new AbortController()
 
 const found = (json: string, path = 'dev'): Reading => ({ path, state: 'found', data: parse(json) as Data })
 const without = (state: Reading['state']): Reading => ({ path: 'prod', state, data: {} })
-const rows = (...readings: Reading[]) => rowsOf({ name: 'db', readings })
+const rows = (...readings: Reading[]) => rowsOf({ name: 'db', readings }, scope.columns)
+const gap: Target = { kv: kv1, key: 'k', reading: found('{"x":1}', 'prod'), granted: ['root'] }
 
 /** Serves a KV 1 mount: the data, or an error status, by URL. */
 function serve(responses: Record<string, Data | number>) {
@@ -39,13 +41,44 @@ test.each([
   ['9007199254740993', '9007199254740992', true],
   ['{"a":1,"b":2}', '{"b":2,"a":1}', false],
 ])('%s and %s differ: %s', (a, b, differs) => {
-  expect(rows(found(`{"k":${a}}`), found(`{"k":${b}}`))).toMatchObject([{ differs, hasGap: false }])
+  expect(rows(found(`{"k":${a}}`), found(`{"k":${b}}`))).toMatchObject([{ hasGap: false, cells: [{ equalTo: differs ? [] : ['prod/'] }, {}] }])
 })
 
 test.each(['denied', 'failed', 'deleted', 'destroyed'] as const)('a %s secret is not a gap, a match or a target', (state) => {
   const all = [...rows(found('{"k":1}'), without(state)), ...rows(without(state), without(state))]
-  expect(all.map((row) => row.hasGap || isSame(row))).toEqual([false, false])
+  expect(all.map((row) => row.hasGap || row.cells.some((cell) => cell.equalTo.length > 0))).toEqual([false, false])
   expect(all.flatMap((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)))).toEqual([])
+})
+
+test('recognizes production', () => {
+  const production = ['prod/', 'Production', 'prod_eu/', 'shop-prd', 'live/']
+  expect([...production, 'pre-prod/', 'preprod', 'non_prod/', 'products/', 'prod-test/'].filter(isProduction)).toEqual(production)
+})
+
+test('tells passwords from settings', () => {
+  const passwords = ['password', 'PGPASSWORD', 'db.pass', 'apiKey', 'tls.key', 'SECRET_KEY_BASE', 'STRIPE_WEBHOOK', 'AWS_SECRET_ACCESS_KEY', 'token2']
+  const settings = ['port', 'user', 'host', 'AWS_ACCESS_KEY_ID', 'public_key', 'token_url', 'PASSWORD_MIN_LENGTH', 'keycloak', 'bypass', 'tls.crt', 'value']
+  expect([...passwords, ...settings].filter((key) => passwordIn('db', key, 'x'))).toEqual(passwords)
+
+  expect(passwordIn('mail/api-token', 'value', 'x')).toBe('x')
+  for (const value of ['', null, true, 'false']) expect(passwordIn('db', 'password', value)).toBeUndefined()
+})
+
+test.each([
+  ['password', ['a', 'b', 'c', 'd'], [[], [], [], []]],
+  ['password', ['a', 'a', 'b', 'b'], [[], [], [], []]],
+  ['password', ['a', 'b', 'a', 'c'], [['prod-eu'], [], ['dev'], []]],
+  ['port', ['1', '1', '1', '1'], [[], [], [], []]],
+  ['url', ['redis://h:1', 'redis://:pw@s', 'redis://h:1', 'redis://:pw@p'], [[], ['prod-us'], [], ['qa']]],
+])('%s with the values %j is shared with %j', (key, values, sharedWith) => {
+  const readings = values.map((value) => found(JSON.stringify({ [key]: value })))
+  const [row] = rowsOf({ name: 'db', readings }, ['dev', 'qa', 'prod-eu', 'prod-us'])
+  expect(row?.cells.map((cell) => cell.sharedWith)).toEqual(sharedWith)
+})
+
+test('a second attempt follows other keys, but never replaces a value that appeared', () => {
+  expect(rebased(gap, found('{"x":2}')).reading.data).toEqual({ x: 2 })
+  for (const latest of [found('{"x":1,"k":1}'), without('deleted'), without('failed')]) expect(rebased(gap, latest)).toBe(gap)
 })
 
 test('__proto__ is an ordinary key', () => {
@@ -55,10 +88,9 @@ test('__proto__ is an ordinary key', () => {
 })
 
 test('a copy checks both secrets again', async () => {
-  const copy = planCopy(kv1, 'k', found('{"k":1}'), found('{"x":1}', 'prod'), ['root']) as Copy
   const check = async (dev: Data | number, prod: Data | number) => {
     const fetch = serve({ dev, prod })
-    await copyValue(copy, signal, undefined as never)
+    await copyValue(gap, found('{"k":1}'), signal, undefined as never)
     return fetch.mock.calls.flatMap(([, init]) => init.body ?? [])
   }
 

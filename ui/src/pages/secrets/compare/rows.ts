@@ -1,12 +1,18 @@
 import { same } from '../data'
+import { isProduction } from './columns'
+import { passwordIn } from './passwords'
 import type { Reading, SecretSet } from './read'
 
 export interface Cell {
+  column: string
   reading: Reading
   /** The state of the key, which can be missing from a secret that was found. */
   state: Reading['state']
-  /** Equal values in a row have the same letter. */
-  letter?: string
+  isPassword: boolean
+  /** The other columns that have this value. */
+  equalTo: string[]
+  /** The columns that have this password, although only one of the two is production. */
+  sharedWith: string[]
 }
 
 export interface Row {
@@ -16,51 +22,57 @@ export interface Row {
   key?: string
   cells: Cell[]
   hasGap: boolean
-  differs: boolean
+  sharesPassword: boolean
   hasUnknown: boolean
 }
 
-export const isSame = (row: Row) => !row.hasGap && !row.differs && !row.hasUnknown
+/** Whether one of two columns is production and the other is not. Two regions of production may share a password. */
+export const crossesProduction = (a: string, b: string) => isProduction(a) !== isProduction(b)
 
-function cellsOf(readings: Reading[], key: string | undefined): Cell[] {
-  const distinct: unknown[] = []
-
-  return readings.map((reading) => {
-    if (reading.state !== 'found' || key === undefined) return { reading, state: reading.state }
-    if (!Object.hasOwn(reading.data, key)) return { reading, state: 'missing' }
+function cellsOf({ name, readings }: SecretSet, columns: string[], key: string | undefined): Cell[] {
+  const entries = readings.map((reading, index) => {
+    const column = columns[index] ?? ''
+    if (reading.state !== 'found' || key === undefined) return { column, reading, state: reading.state }
+    if (!Object.hasOwn(reading.data, key)) return { column, reading, state: 'missing' as const }
 
     const value = reading.data[key]
-    const equalsValue = (other: unknown) => same(other, value)
-    if (!distinct.some(equalsValue)) distinct.push(value)
-    return { reading, state: 'found', letter: String.fromCharCode('A'.charCodeAt(0) + distinct.findIndex(equalsValue)) }
+    return { column, reading, state: reading.state, value, password: passwordIn(name, key, value) }
+  })
+
+  return entries.map(({ column, reading, state, value, password }) => {
+    const isPassword = password !== undefined
+    const others = value === undefined ? [] : entries.filter((other) => other.column !== column && other.value !== undefined)
+    const equal = others.filter((other) => same(other.value, value))
+    const sharing = isPassword ? others.filter((other) => crossesProduction(column, other.column) && same(other.password, password)) : []
+    return { column, reading, state, isPassword, equalTo: equal.map((other) => other.column), sharedWith: sharing.map((other) => other.column) }
   })
 }
 
-function rowOf({ name, readings }: SecretSet, key?: string): Row {
-  const cells = cellsOf(readings, key)
+function rowOf(secret: SecretSet, columns: string[], key?: string): Row {
+  const cells = cellsOf(secret, columns, key)
   return {
-    id: JSON.stringify([name, key]),
-    secret: name,
+    id: JSON.stringify([secret.name, key]),
+    secret: secret.name,
     key,
     cells,
     hasGap: cells.some((cell) => cell.state === 'missing'),
-    differs: cells.some((cell) => cell.letter === 'B'),
+    sharesPassword: cells.some((cell) => cell.sharedWith.length > 0),
     hasUnknown: cells.some((cell) => cell.state !== 'found' && cell.state !== 'missing'),
   }
 }
 
 /** One row for each key that the secret has in any column. */
-export function rowsOf(secret: SecretSet): Row[] {
+export function rowsOf(secret: SecretSet, columns: string[]): Row[] {
   const keys = new Set(secret.readings.flatMap((reading) => Object.keys(reading.data)))
-  if (keys.size === 0) return [rowOf(secret)]
-  return [...keys].sort().map((key) => rowOf(secret, key))
+  if (keys.size === 0) return [rowOf(secret, columns)]
+  return [...keys].sort().map((key) => rowOf(secret, columns, key))
 }
 
-/** The cells whose value would change the target. The nearest on its left is first, as staging is for prod. */
-export function sourcesFor({ cells }: Row, target: Cell): Cell[] {
-  if (target.state !== 'found' && target.state !== 'missing') return []
+/** The cells whose value can fill a gap. The nearest on its left is first, as staging is for prod. */
+export function sourcesFor({ key, cells }: Row, target: Cell): Cell[] {
+  if (key === undefined || target.state !== 'missing') return []
 
   const index = cells.indexOf(target)
   const others = [...cells.slice(0, index).reverse(), ...cells.slice(index + 1)]
-  return others.filter((cell) => cell.letter !== undefined && cell.letter !== target.letter)
+  return others.filter((cell) => cell.state === 'found')
 }

@@ -1,16 +1,6 @@
-import { useEffect, useRef, useState } from 'react'
+import { useState } from 'react'
+import { useUnmountSignal } from '../useUnmountSignal'
 import { type Comparison, notStarted, readBatch, readSet, type Scope } from './read'
-
-/** Returns a getter for a signal that aborts when the component unmounts. */
-export function useUnmountSignal() {
-  const signal = useRef(AbortSignal.abort())
-  useEffect(() => {
-    const controller = new AbortController()
-    signal.current = controller.signal
-    return () => controller.abort()
-  }, [])
-  return () => signal.current
-}
 
 /** Keeps the values in state, not in a query, so that nothing refetches them and they are dropped with the component. */
 export function useComparison(scope: Scope) {
@@ -27,6 +17,7 @@ export function useComparison(scope: Scope) {
   async function refresh(name: string) {
     const current = await readSet(scope, name, signal())
     setComparison((old) => old && { ...old, secrets: old.secrets.map((secret) => (secret.name === name ? current : secret)) })
+    return current
   }
 
   return {
