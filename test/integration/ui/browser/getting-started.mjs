@@ -233,6 +233,7 @@ async function oneManifest(page, kube) {
   await look(page, 'newcomer-one-manifest')
   const { spec } = JSON.parse(await kube.run('apply --dry-run=server -o json -f -', await snippet(page, 'VaultSecret manifest')))
   equal([Object.keys(spec), spec.source.kv.path, spec.target.name], [['source', 'target'], 'secret/apps/shop/db', 'db'], 'the one manifest')
+  equal(await snippet(page, 'In the pod’s container'), "envFrom:\n  - secretRef:\n      name: 'db'\n", 'envFrom')
   await click(page, 'button', 'Use another role')
   await page.getByLabel('Role', { exact: true }).selectOption({ label: 'apps' })
   await fill(page, { 'Kubernetes namespace': 'shop-2', 'Service account': 'default' })

@@ -12,9 +12,9 @@ async function showsValue(page, value, what) {
   await expect(page.locator('.pairs .value'), what).toHaveText(value)
 }
 
-async function run(command) {
+export async function run(command, cwd) {
   const env = { PATH: `${dirname(process.env.VAULT_BIN)}:${process.env.PATH}`, HOME: process.env.HOME, VAULT_ADDR: nodes[0], VAULT_TOKEN: keys.root }
-  return (await promisify(execFile)('sh', ['-c', command], { env })).stdout
+  return (await promisify(execFile)('sh', ['-c', command], { env, cwd })).stdout
 }
 
 export const shared = withSampleData(async () => {

@@ -6,6 +6,7 @@ import { Badge, Empty, Loading, Note, Problem, Segments, Select, save, TextField
 import type { Guard } from '../../kit/guard'
 import { ActForm, Snippet } from '../../kit/parts'
 import { type Application, isPattern, mayAdmit, rolePath, type Source } from './application'
+import { EnvFrom } from './EnvFrom'
 import { checkName, grantAccess } from './grant'
 import { KubernetesLogin } from './KubernetesLogin'
 import { policy, roleCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
@@ -70,7 +71,12 @@ export function Connect({ source }: { source: Source }) {
         </ActForm>
         <div className="stack">
           {valid ? (
-            Object.entries(texts).map(([title, text]) => <Snippet key={title} title={title} text={text} />)
+            <>
+              {Object.entries(texts).map(([title, text]) => (
+                <Snippet key={title} title={title} text={text} />
+              ))}
+              <EnvFrom name={app.name} />
+            </>
           ) : (
             <Empty icon="wheel" title="Where does the application run?">
               <p>Complete the form to see the manifest that syncs this secret into Kubernetes.</p>

@@ -3,6 +3,7 @@ import { Button, Loading, Note, save } from '../../kit'
 import { Snippet } from '../../kit/parts'
 import { kubeName, type Source } from './application'
 import { Connect } from './Connect'
+import { EnvFrom } from './EnvFrom'
 import { KubernetesLogin } from './KubernetesLogin'
 import { appsVaultSecret } from './manifests'
 import { useAppsRole } from './useAppsRole'
@@ -46,6 +47,7 @@ export function OneManifest({ source, namespace }: { source: Source; namespace: 
         </Button>
         <Button onPress={() => setShowsForm(true)}>Use another role</Button>
       </div>
+      <EnvFrom name={name} />
     </div>
   )
 }

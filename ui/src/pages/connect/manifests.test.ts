@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Application, appsNamespace, isPattern, kubeName, type Source, validate } from './application'
-import { cli, curl, roleCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
+import { cli, curl, roleCommand, runCommand, vaultAuthRole, vaultPolicy, vaultSecret } from './manifests'
 
 const source: Source = { kv: { mount: 'secret/', v2: true }, path: 'a', keys: [], namespace: '' }
 const app: Application = {
@@ -26,6 +26,12 @@ test('commands and manifests name the namespace', () => {
   expect(curl(tenant, 'https://v')).toContain(` -H 'X-Vault-Namespace: team-a' https://v/v1/secret/data/a`)
   expect(vaultSecret(tenant, app)).toContain("    address: 'https://v'\n    namespace: 'team-a'\n")
   for (const manifest of [vaultPolicy, vaultAuthRole]) expect(manifest(tenant, app)).toContain("  vaultAuthRef: 'platform'\n  namespace: 'team-a'\n")
+})
+
+test('vault run', () => {
+  expect(runCommand({ ...source, keys: ['A', 'b_1'], namespace: 'team-a' })).toBe('vault run -namespace=team-a -env=secret/a -- ./your-app')
+  expect(runCommand({ ...source, keys: ['a-b', 'a_b'] })).toContain(`-env='a_b_2=secret/a#a-b' \\\n  -env='a_b=secret/a#a_b'`)
+  expect(runCommand({ ...source, path: 'a#b' })).toBeUndefined()
 })
 
 test('a token outlives its namespace by only a few hours', () => {

@@ -11,11 +11,41 @@ const unicodeEscape = (char: string) => `\\u${char.charCodeAt(0).toString(16).pa
 const yaml = (text: string) =>
   /[\p{Cc}\u2028\u2029]/u.test(text) ? JSON.stringify(text).replace(/[\p{Cc}\u2028\u2029]/gu, unicodeEscape) : `'${text.replaceAll("'", "''")}'`
 
-/** Quotes a path so that the CLI cannot ignore a space at one of its ends. */
-const exactPath = (path: string) => shellQuote(path.replace(/^[\s\u0085]/, '/$&').replace(/[\s\u0085]$/, '$&/.'))
+/** Writes a path so that the CLI cannot ignore a space at one of its ends. */
+const keepOuterSpaces = (path: string) => path.replace(/^[\s\u0085]/, '/$&').replace(/[\s\u0085]$/, '$&/.')
+const exactPath = (path: string) => shellQuote(keepOuterSpaces(path))
+
+/** Gives each key a name of its own. A key that is valid keeps its name. */
+function renameKeys(keys: string[], toValid: (key: string) => string) {
+  const taken = new Set(keys.filter((key) => toValid(key) === key))
+  return keys.map((key) => {
+    let name = toValid(key)
+    for (let n = 2; name !== key && taken.has(name); n++) name = `${toValid(key)}_${n}`
+    taken.add(name)
+    return { key, name }
+  })
+}
 
 export const cli = ({ kv, path, namespace }: Source) =>
   `${vaultCommand('kv get', namespace)} -mount=${exactPath(kv.mount.replace(/\/$/, ''))} ${path.startsWith('-') ? '-- ' : ''}${exactPath(path)}`
+
+const isVariableName = (key: string) => /^[A-Za-z_]\w*$/.test(key)
+
+/** Starts a program with the secret's keys as variables. Undefined if the path has a "#", which -env takes for the start of a key. */
+export function runCommand({ kv, path, keys, namespace }: Source) {
+  // The CLI takes a leading data/ for the API's own.
+  const fullPath = path.startsWith('data/') ? at.data(kv, path) : kv.mount + path
+  if (fullPath.includes('#')) return undefined
+
+  // Without the slash, a mount such as a=b/ would name a variable.
+  const source = keepOuterSpaces(kv.mount.includes('=') ? `/${fullPath}` : fullPath)
+  const named = keys.filter((key) => key !== '') // -env cannot refer to an empty key
+  const variables = renameKeys(named, (key) => key.replace(/\W/g, '_').replace(/^\d/, '_$&'))
+  const values = keys.every(isVariableName) ? [source] : variables.map(({ key, name }) => `${name}=${source}#${key}`)
+
+  const words = [vaultCommand('run', namespace), ...values.map((value) => `-env=${shellQuote(value)}`), '-- ./your-app']
+  return words.join(values.length > 1 ? ' \\\n  ' : ' ')
+}
 
 export const curl = ({ kv, path, namespace }: Source, address: string) =>
   `curl -H "X-Vault-Token: $VAULT_TOKEN"${namespace && ` -H ${shellQuote(`X-Vault-Namespace: ${namespace}`)}`} ${shellQuote(`${address}/v1/${encodePath(at.data(kv, path))}`)}`
@@ -42,14 +72,8 @@ spec:
 /** Renames the keys that a Secret cannot have. If there are none, the operator needs no template, and also syncs keys that are added later. */
 function template(keys: string[]): string[] {
   const validKey = (key: string) => key.slice(0, 240).replace(/[^\w.-]|^\.(?=\.|$)|^$/g, '_')
-  const taken = new Set(keys.filter((key) => validKey(key) === key))
-  if (taken.size === keys.length) return []
-  const lines = keys.map((key) => {
-    let name = validKey(key)
-    for (let n = 2; name !== key && taken.has(name); n++) name = `${validKey(key)}_${n}`
-    taken.add(name)
-    return `      ${yaml(name)}: ${yaml(`{{ index .Secrets ${JSON.stringify(key)} }}`)}`
-  })
+  if (keys.every((key) => validKey(key) === key)) return []
+  const lines = renameKeys(keys, validKey).map(({ key, name }) => `      ${yaml(name)}: ${yaml(`{{ index .Secrets ${JSON.stringify(key)} }}`)}`)
   return ['  template:', '    stringData:', ...lines]
 }
 
@@ -76,6 +100,9 @@ export const vaultSecret = ({ kv, path, keys, namespace }: Source, app: Applicat
 /** It names no login, so the operator uses the role apps. */
 export const appsVaultSecret = ({ kv, path, keys }: Source, namespace: string, name: string) =>
   resource('VaultSecret', name, namespace, ['source:', '  kv:', `    path: ${yaml(kv.mount + path)}`, 'target:', `  name: ${yaml(name)}`, ...template(keys)])
+
+/** The part of a container that turns a Secret's keys into variables. */
+export const envFrom = (name: string) => `envFrom:\n  - secretRef:\n      name: ${yaml(name)}\n`
 
 function configResource(kind: string, source: Source, app: Application, spec: string[]) {
   const [namespace = '', vaultAuth = ''] = app.vaultAuth.split('/')
