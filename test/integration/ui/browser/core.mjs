@@ -5,6 +5,7 @@ import * as compare from './compare.mjs'
 import * as concurrentEdits from './concurrent-edits.mjs'
 import * as confirmations from './confirmations.mjs'
 import * as copyMove from './copy-move.mjs'
+import * as deleteFolder from './delete-folder.mjs'
 import * as dialogClaims from './dialog-claims.mjs'
 import * as editForms from './edit-forms.mjs'
 import * as exactNames from './exact-names.mjs'
@@ -77,6 +78,7 @@ const parts = {
     ['promises: an LDAP user', dialogClaims.ldapUser],
     ['lists: details and selection', folderList.selection],
     ['compare: few rights and concurrent changes', compare.guards],
+    ['delete a folder: only what was counted', deleteFolder.onlyCounted],
     ['a row keeps its input', secretValues.keepInput],
     ['a replaced version is not deleted', secretValues.replacedVersion],
     ['edit a row without versions', secretValues.editUnversioned],

@@ -8,6 +8,7 @@ import * as cluster from './cluster.mjs'
 import * as colleague from './colleague.mjs'
 import * as compare from './compare.mjs'
 import * as database from './database.mjs'
+import * as deleteFolder from './delete-folder.mjs'
 import * as displayFormats from './display-formats.mjs'
 import * as dotenv from './dotenv.mjs'
 import * as emptyCluster from './empty-cluster.mjs'
@@ -55,6 +56,7 @@ import * as ssh from './ssh.mjs'
 import * as startPage from './start-page.mjs'
 import * as totp from './totp.mjs'
 import * as unsavedInput from './unsaved-input.mjs'
+import * as useIt from './use-it.mjs'
 import { runSteps } from './steps.mjs'
 
 const setUps = {
@@ -242,7 +244,12 @@ const parts = {
     ['names: one person has one name', displayFormats.onePerson],
     ['names: durations and times', displayFormats.durationsAndTimes],
     ['compare: folders', compare.folders],
+    ['compare: a gap gets its own value', compare.ownValues],
     ['compare: sibling secrets in KV 1', compare.siblingSecrets],
+    ['delete a folder: current versions', deleteFolder.currentVersions],
+    ['delete a folder: cancel stops it', deleteFolder.cancelled],
+    ['delete a folder: KV 1 in a namespace, after an error', deleteFolder.unversioned],
+    ['use it: vault run and envFrom', useIt.runAndEnvFrom],
     ['edit a value in its row', secretValues.editInRow],
     ['authors and changed keys', secretValues.history],
     ['readers: one row each', secretReaders.oneRowEach],

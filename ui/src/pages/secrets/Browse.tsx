@@ -1,9 +1,9 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useSearch } from '@tanstack/react-router'
-import { lazy, Suspense, useState } from 'react'
+import { lazy, Suspense } from 'react'
 import { isForbidden } from '../../api/errors'
 import { useMay } from '../../api/queries'
-import { Button, Empty, Icon, Loading, Menu, PageHead, Problem } from '../../kit'
+import { Button, Empty, Icon, Loading, PageHead, Problem } from '../../kit'
 import { Card } from '../../kit/parts'
 import { WhyDenied } from '../../kit/WhyDenied'
 import { GiveAccess } from '../grant/GiveAccess'
@@ -11,10 +11,10 @@ import { UsableList } from '../usable/UsableList'
 import { useUsable } from '../usable/usable'
 import { Crumbs } from './Crumbs'
 import { FolderList } from './FolderList'
+import { FolderMenu } from './FolderMenu'
 import { asFolder, at, type Kv, names as namesOf, useAddress } from './kv'
 import { OpenPath } from './OpenPath'
 import { OtherEngine } from './OtherEngine'
-import { TransferFolder } from './TransferFolder'
 import './secrets.css'
 
 const Compare = lazy(() => import('./compare/Compare'))
@@ -41,7 +41,6 @@ function canCompare(names: string[]) {
 function Folder({ kv, folder }: { kv: Kv; folder: string }) {
   const client = useQueryClient()
   const { data, error, refetch, isFetching } = useQuery(namesOf(kv, folder))
-  const [transferring, transfer] = useState(false)
   const anyName = useMay(at.data(kv, `${folder}new-secret`), 'create')
   const named = useUsable(kv.mount, '')?.some((item) => item.actions.includes('create') && item.literal.replace(/[^/]*$/, '') === folder)
   const mayCreate = anyName || !!named
@@ -70,9 +69,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
     <div>
       <PageHead above={crumbs} title={title} about={!folder && describe(kv)}>
         <Button look="quiet" icon="refresh" aria-label="Reload" isDisabled={isFetching} onPress={reload} />
-        {anyName && folder && !!data?.length && (
-          <Menu label="More about this folder" entries={[{ label: 'Copy or move…', icon: 'copy', run: () => transfer(true) }]} />
-        )}
+        {folder && <FolderMenu kv={kv} folder={folder} hasSecrets={!!data?.length} />}
         {isComparable && (
           <Link className="button" to="/secrets/$mount/list/$" params={params} search={{ tab: 'compare' }}>
             Compare
@@ -101,7 +98,6 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
       ) : (
         <FolderList kv={kv} folder={folder} names={data} />
       )}
-      {transferring && <TransferFolder kv={kv} folder={folder} onClose={() => transfer(false)} />}
     </div>
   )
 }

@@ -2,9 +2,10 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
 import type { Confirmed } from '../../api/permits'
 import { allows, type Capability, capabilities } from '../../api/queries'
-import { Button, Confirm, CopyButton, counted, Name, toast } from '../../kit'
+import { Button, Confirm, CopyButton, counted, toast } from '../../kit'
 import { DeletionImpact } from '../kubernetes/DeletionImpact'
 import { at, type Kv, removeAll, removeLatest } from './kv'
+import { PathList } from './PathList'
 import type { Selection } from './selection'
 import { TransferFolder } from './TransferFolder'
 
@@ -16,8 +17,6 @@ interface Props {
 
 /** The buttons depend on the capabilities for this many secrets. The server still checks each request. */
 const sampleSize = 100
-/** The confirmation lists this many names. */
-const listed = 10
 
 /** Copies, moves or deletes the selected secrets. */
 export function BulkActions({ kv, folder, selection }: Props) {
@@ -87,14 +86,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
     >
       <div className="stack-s">
         <p>Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'To undelete a version, open its secret’s Versions tab.'}</p>
-        <ul className="break mono small">
-          {names.slice(0, listed).map((name) => (
-            <li key={name}>
-              <Name>{kv.mount + folder + name}</Name>
-            </li>
-          ))}
-          {names.length > listed && <li>and {(names.length - listed).toLocaleString('en')} more</li>}
-        </ul>
+        <PathList paths={names.map((name) => kv.mount + folder + name)} />
         {deleted > 0 && (
           <p role="status">
             {deleted} of {names.length} deleted. If you cancel, the remaining secrets are kept.
