@@ -1,5 +1,6 @@
 import './connect.css'
 import { useNamespace } from '../../api/queries'
+import { useAddress } from '../../api/useAddress'
 import { Card, Snippet } from '../../kit/parts'
 import { appsNamespace, type Source } from './application'
 import { Connect } from './Connect'
@@ -9,6 +10,7 @@ import { OneManifest } from './OneManifest'
 /** The tab "Use it" of a KV secret. */
 export default function Use(secret: Omit<Source, 'namespace'>) {
   const source = { ...secret, namespace: useNamespace() }
+  const address = useAddress()
   const namespace = appsNamespace(source)
   const run = runCommand(source)
 
@@ -24,7 +26,7 @@ export default function Use(secret: Omit<Source, 'namespace'>) {
             <code>vault run</code> cannot read a path that contains “#”.
           </p>
         )}
-        <Snippet title="HTTP API" text={curl(source, location.origin)} />
+        <Snippet title="HTTP API" text={curl(source, address)} />
       </Card>
     </div>
   )

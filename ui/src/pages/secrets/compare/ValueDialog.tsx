@@ -97,7 +97,11 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
         ) : (
           <div className="compare-value">
             <SecretArea label="Value" hint={isJson && 'Enter JSON. The other environments do not have a string here.'} value={text} onChange={setText} />
-            {!isJson && <Generate label="Generate a value" onMake={setText} />}
+            {!isJson && (
+              <Generate label="Generate a value" onMake={setText}>
+                Generate
+              </Generate>
+            )}
           </div>
         )}
         <p>{describeEffect(target, replaces)}</p>
