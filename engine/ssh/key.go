@@ -98,6 +98,10 @@ func encodePrivateKey(s crypto.Signer) (string, error) {
 
 // parsePublicKey parses either a full authorized_keys line or a bare base64-encoded key.
 func parsePublicKey(text string) (ssh.PublicKey, error) {
+	if key, isDSA := parseDSAKey(text); isDSA {
+		return key, nil
+	}
+
 	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
 		if bare, err := ssh.ParsePublicKey(raw); err == nil {
 			text = string(ssh.MarshalAuthorizedKey(bare))
@@ -127,7 +131,7 @@ func shortNames() map[string][]string {
 	ecdsa := []string{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256}
 	return map[string][]string{
 		"rsa":     {ssh.KeyAlgoRSA},
-		"dsa":     {"ssh-dss"},
+		"dsa":     {dsaKeyType},
 		"ec":      ecdsa,
 		"ecdsa":   ecdsa,
 		"ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -159,28 +160,29 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 			algorithm, a.PublicKey().Type())
 	}
 
-	var signer ssh.Signer = a.AlgorithmSigner
-	if isRSA {
-		if !explicit {
-			algorithm = ssh.KeyAlgoRSASHA256
-		}
-		var err error
-		signer, err = ssh.NewSignerWithAlgorithms(a.AlgorithmSigner, []string{algorithm})
-		if err != nil {
-			return signed{}, fmt.Errorf("ssh: sign with %s: %w", algorithm, err)
-		}
+	switch {
+	case !isRSA:
+		algorithm = a.PublicKey().Type()
+	case !explicit:
+		algorithm = ssh.KeyAlgoRSASHA256
 	}
 
-	var serial [8]byte
-	if _, err := rand.Read(serial[:]); err != nil {
-		return signed{}, err
-	}
-	c.Serial = binary.BigEndian.Uint64(serial[:])
+	var random [8 + 32]byte
+	rand.Read(random[:])
+	c.Serial = binary.BigEndian.Uint64(random[:8])
+	c.Nonce = random[8:]
+	c.SignatureKey = a.PublicKey()
 
-	if err := c.SignCert(rand.Reader, signer); err != nil {
-		return signed{}, fmt.Errorf("ssh: sign: %w", err)
+	// The library's SignCert refuses a certificate without principals, which allow_empty_principals permits.
+	_, unsigned := marshalCertificate(*c)
+	signature, err := a.SignWithAlgorithm(rand.Reader, unsigned[:len(unsigned)-len(wireString(""))], algorithm) // without the empty signature
+	if err != nil {
+		return signed{}, fmt.Errorf("ssh: sign with %s: %w", algorithm, err)
 	}
-	return signed{strconv.FormatUint(c.Serial, 16), string(ssh.MarshalAuthorizedKey(c))}, nil
+	c.Signature = signature
+
+	kind, wire := marshalCertificate(*c)
+	return signed{strconv.FormatUint(c.Serial, 16), kind + " " + base64.StdEncoding.EncodeToString(wire) + "\n"}, nil
 }
 
 const maxKeyID templatelimit.Limit = 64 << 10
