@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 )
 
 // Object parses exactly one JSON object, keeping numbers as written. Errors give the line and the cause, but never the content, which is
@@ -45,9 +46,11 @@ func explainJSONError(text string, err error) error {
 	var kind *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &syntax):
-		at := max(0, int(syntax.Offset)-1)
+		read := text[:min(int(syntax.Offset), len(text))] // ends with the unexpected character
+		_, size := utf8.DecodeLastRuneInString(read)
+		at := len(read) - size
 		return fmt.Errorf("line %d: not JSON: %s",
-			lastLineNumber(text[:min(at, len(text))]), explainCharacter(text, at, "a quote, comma or bracket is missing or misplaced"))
+			lastLineNumber(text[:at]), explainCharacter(text, at, "a quote, comma or bracket is missing or misplaced"))
 	case errors.As(err, &kind):
 		return fmt.Errorf("the input is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
 	case errors.Is(err, io.ErrUnexpectedEOF):

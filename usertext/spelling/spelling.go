@@ -7,15 +7,16 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/kylelemons/godebug/diff"
 )
 
-var namePattern = regexp.MustCompile(`^-*([\w-]{0,16}|[A-Za-z][a-z_-]{0,39})$`)
+var namePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-*([\w-]{0,16}|[A-Za-z][a-z_-]{0,39})$`) })
 
 // IsName reports whether word looks like a command or flag, or is too short for a token or key.
 // Anything else may be a misplaced secret, which an error must not repeat.
-func IsName(word string) bool { return namePattern.MatchString(word) }
+func IsName(word string) bool { return namePattern().MatchString(word) }
 
 // Closest returns the names that are most similar to typed, or nil if none is similar.
 func Closest(typed string, names []string) (closest []string) {

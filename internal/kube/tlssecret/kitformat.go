@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -18,7 +19,9 @@ import (
 //	NAMESPACE/SECRET:CREATED:EXPIRES:KEY:CHECKSUM
 //
 // Times are Unix seconds. KEY is the P-256 scalar, and CHECKSUM the CRC-32 of all before its colon. Commas separate CAs, oldest first.
-var kitEntry = regexp.MustCompile(`^(([a-z0-9./-]+):(\d{1,11}):(\d{1,11}):([0-9a-f]{64})):([0-9a-f]{8})$`)
+var kitEntry = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(([a-z0-9./-]+):(\d{1,11}):(\d{1,11}):([0-9a-f]{64})):([0-9a-f]{8})$`)
+})
 
 var errKitTypo = errors.New("TLS_CA in the recovery kit has a typo")
 
@@ -65,7 +68,7 @@ func decodeKit(text string) (authorities []*authority, err error) {
 
 // decodeKitEntry signs a new certificate with the old name and key. Clients with the old certificate accept what it issues.
 func decodeKitEntry(entry string) (*authority, error) {
-	match := kitEntry.FindStringSubmatch(entry)
+	match := kitEntry().FindStringSubmatch(entry)
 	if match == nil {
 		return nil, errKitTypo
 	}
