@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/hashicorp/hcl/hcl/ast"
 	"github.com/hashicorp/hcl/hcl/parser"
@@ -314,7 +315,8 @@ func parseJSON(file string, text []byte) (*Block, error) {
 	if err := json.Unmarshal(text, new(any)); err != nil { // the whole is checked, depth included, before any of it is walked
 		s := jsonSource{file: file, text: text}
 		if syntax := new(json.SyntaxError); errors.As(err, &syntax) {
-			at := s.position(syntax.Offset)
+			_, size := utf8.DecodeLastRune(text[:syntax.Offset]) // the offset follows the unexpected character
+			at := s.position(syntax.Offset - int64(max(0, size-1)))
 			return nil, fmt.Errorf("%s: not valid JSON: %w", at, usertext.Explain(err, string(text), at.Line))
 		}
 		return nil, fmt.Errorf("%s: not valid JSON: %w", file, err)
