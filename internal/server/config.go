@@ -215,8 +215,8 @@ func (c *Config) checkUnseal() error {
 	if hasAutoSeal || takesShares {
 		return nil
 	}
-	return fmt.Errorf("%s: every listener has disable_unseal_endpoints or public_address, so nobody can unseal this server: "+
-		"add a listener without them, for example at 127.0.0.1:8210", c.Listeners[0].at)
+	return fmt.Errorf("%s: every listener has disable_unseal_endpoints or is public, so nobody can unseal this server: "+
+		"add a listener without that setting, for example at 127.0.0.1:8210", c.Listeners[0].at)
 }
 
 // finish overrides c from the environment, checks it and fills in what depends on several fields.

@@ -16,11 +16,12 @@ func TestConfigErrors(t *testing.T) {
 	}
 	tcp := func(lines string) string { return store + "listener \"tcp\" {\n" + lines + "\n}" }
 	const pair = "tls_cert_file = \"c\"\ntls_key_file = \"k\"\n"
-	const public = "public_address = \"https://vault.example.com\"\n"
+	const address = "public_address = \"https://vault.example.com\"\n"
+	public := func(lines string) string { return store + "listener \"public\" {\n" + pair + lines + "\n}" }
 	tests := []struct{ name, text, want string }{
 		{"no storage", plain, `no storage is configured: add storage "raft" { path = "/var/lib/strongroom" }`},
 		{"a space from a web page", "listener\u00a0\"tcp\" {}\n", "v.hcl:1:9: not valid HCL: illegal char: the line has a special space character: use an ordinary space"},
-		{"quotes of a word processor", "{\n“ui”: true}", "v.hcl:2:2: not valid JSON: invalid character 'â' looking for beginning of object key string: the line has a typographic quote: replace it with a straight double quote (\")"},
+		{"quotes of a word processor", "{\n“ui”: true}", "v.hcl:2:2: not valid JSON: invalid character '“' looking for beginning of object key string: the line has a typographic quote: replace it with a straight double quote (\")"},
 		{"no listener", store, `no listener is configured: add listener "tcp"`},
 		{"no path", plain + `storage "raft" {}`, `v.hcl:2:1: storage "raft": path is required`},
 		{"foreign storage", plain + `storage "consul" { token = "` + secret + `" }`, `v.hcl:2:1: storage "consul" is not supported: use "raft"`},
@@ -49,10 +50,12 @@ func TestConfigErrors(t *testing.T) {
 		{"client certificates both ways", tcp(pair + "tls_disable_client_certs = true\ntls_require_and_verify_client_cert = true"), "but tls_disable_client_certs turns them off"},
 		{"cipher suite", tcp(`tls_cipher_suites = "ECDHE-RSA-AES128-GCM-SHA256"`), `"ECDHE-RSA-AES128-GCM-SHA256" is not a cipher suite this server offers`},
 		{"insecure cipher suites", tcp(`tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA"`), "all of these cipher suites are insecure"},
-		{"public listener first", tcp(pair + public), "the first TCP listener is for other nodes and for setup"},
-		{"public ceremony", plain + tcp(pair+public+"disable_unauthed_rekey_endpoints = false"), "cannot allow access without a token"},
-		{"public metrics", plain + tcp(pair+public+"telemetry { unauthenticated_metrics_access = true }"), "cannot allow access without a token"},
-		{"public address without a scheme", plain + tcp(pair+`public_address = "vault.example.com"`), "must be a full URL"},
+		{"public listener first", public(address), "the first TCP listener is for other nodes and for setup"},
+		{"public ceremony", plain + public(address+"disable_unauthed_rekey_endpoints = false"), "cannot allow access without a token"},
+		{"public metrics", plain + public(address+"telemetry { unauthenticated_metrics_access = true }"), "cannot allow access without a token"},
+		{"public address without a scheme", plain + public(`public_address = "vault.example.com"`), "must be a full URL"},
+		{"public listener without an address", plain + public(""), "public_address is missing"},
+		{"public address of an ordinary listener", plain + tcp(pair+address), `it needs listener "public"`},
 		{"listener type", store + `listener "udp" {}`, `v.hcl:2:1: listener "udp" is not supported: use listener "tcp" or "unix"`},
 		{"unix without a path", store + `listener "unix" {}`, "v.hcl:2:1: listener: address is missing"},
 		{"abstract socket", store + `listener "unix" { address = "@s" }`, "an abstract socket has no file permissions"},

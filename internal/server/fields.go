@@ -137,7 +137,7 @@ func (d *decoder) retryJoin(s *Storage) settings.Setter {
 }
 
 func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
-	if kind != "tcp" && kind != "unix" {
+	if kind != "tcp" && kind != "unix" && kind != publicListener {
 		return fmt.Errorf("%s: listener %q is not supported: use listener \"tcp\" or \"unix\"", body.At, kind)
 	}
 	l := newListener()
@@ -175,7 +175,8 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 			"unauthenticated_in_flight_request_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 		"inflight_requests_logging": d.Nested(settings.Setters{"unauthenticated_in_flight_requests_access": settings.Boolean(&l.UnauthenticatedInFlight)}),
 	}
-	if kind == "tcp" {
+	known["public_address"] = settings.Refused(`it needs listener "public": change this listener's type, or remove the setting`)
+	if kind == publicListener {
 		known["public_address"] = settings.BaseURL(&l.PublicAddress)
 	}
 	d.forwardedFor(known, &l.XForwardedFor)
@@ -197,6 +198,10 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 	}
 	if err := d.Decode(body, known); err != nil {
 		return err
+	}
+
+	if kind == publicListener && !l.isPublic() {
+		return fmt.Errorf("%s: listener: public_address is missing: set it to a URL such as https://vault.example.com", body.At)
 	}
 
 	if !l.TLS.Disable {

@@ -2,6 +2,9 @@ package server
 
 import "fmt"
 
+// publicListener is a type of its own, so that an earlier release refuses to start. It would ignore a mere setting.
+const publicListener = "public"
+
 func (l Listener) isPublic() bool { return l.PublicAddress != "" }
 
 // publicAddress returns the address of the first public listener, or "".
@@ -20,7 +23,7 @@ func (l Listener) checkPublic() error {
 	opensInspection := l.UnauthenticatedMetrics || l.UnauthenticatedPprof || l.UnauthenticatedInFlight
 	opensAny := opensCeremony || opensInspection
 	if l.isPublic() && opensAny {
-		return fmt.Errorf("%s: listener: a listener with public_address cannot allow access without a token: "+
+		return fmt.Errorf("%s: listener: a public listener cannot allow access without a token: "+
 			"move its disable_unauthed_… and unauthenticated_… settings to another listener", l.at)
 	}
 	return nil
@@ -29,8 +32,8 @@ func (l Listener) checkPublic() error {
 // checkFirstListener refuses a public listener as the node's own address, because other nodes could not join there.
 func (c *Config) checkFirstListener() error {
 	if l, _ := c.FirstTCP(); l.isPublic() {
-		return fmt.Errorf("%s: listener: the first TCP listener is for other nodes and for setup, so it cannot have public_address: "+
-			"add a listener without that setting before it", l.at)
+		return fmt.Errorf("%s: listener: the first TCP listener is for other nodes and for setup, so it cannot be public: "+
+			`add listener "tcp" before it`, l.at)
 	}
 	return nil
 }

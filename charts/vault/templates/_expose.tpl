@@ -15,24 +15,18 @@
 
 {{/*
 Only Traefik can connect, because only it and the servers have a certificate from the chart's CA. So X-Forwarded-For is trusted
-from every address. An older image ignores public_address, and disable_unseal_endpoints then still prevents initialization.
+from every address. An older image refuses this type of listener, which stops the rollout at the first pod.
 */}}
 {{- define "vault.expose.hcl" -}}
-listener "tcp" {
+listener "public" {
   address = "[::]:{{ include "vault.expose.port" . }}"
   public_address = "https://{{ .Values.server.expose.host }}"
-  disable_unseal_endpoints = true
   tls_cert_file = "/vault/tls/tls.crt"
   tls_key_file = "/vault/tls/tls.key"
   tls_client_ca_file = "/vault/tls/ca.crt"
   tls_require_and_verify_client_cert = true
   x_forwarded_for_authorized_addrs = ["0.0.0.0/0", "::/0"]
 }
-{{- end -}}
-
-{{/* The externalTrafficPolicy of K3s' Traefik, or "" if that is unknown, as in Argo CD. Only Local keeps the client's address. */}}
-{{- define "vault.expose.trafficPolicy" -}}
-{{- lookup "v1" "Service" "kube-system" "traefik" | dig "spec" "externalTrafficPolicy" "" -}}
 {{- end -}}
 
 {{- define "vault.expose.checks" -}}
@@ -53,8 +47,10 @@ listener "tcp" {
 {{- if has (include "vault.expose.secretName" .) (list $serverSecret (print $serverSecret "-ca") (include "vault.recommended.secretName" .)) -}}
   {{- fail "server.expose.secretName names one of the servers' own Secrets. Choose another name for the public certificate" -}}
 {{- end -}}
-{{- if and $expose.sourceRanges (not $expose.traefikSeesClients) (ne (include "vault.expose.trafficPolicy" .) "Local") -}}
+{{- if and $expose.sourceRanges (not $expose.traefikSeesClients) -}}
+{{- if ne (lookup "v1" "Service" "kube-system" "traefik" | dig "spec" "externalTrafficPolicy" "") "Local" -}}
   {{- fail "server.expose.sourceRanges works only if Traefik sees each client's address, and by default K3s replaces it with a node's. Set externalTrafficPolicy: Local for Traefik, as in docs/guides/expose.md. If the chart cannot read that, as in Argo CD, check it yourself and set server.expose.traefikSeesClients=true" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -65,8 +61,8 @@ listener "tcp" {
 
 Once the cluster is set up, Traefik serves it at https://{{ $expose.host }}.
 {{- if not $expose.issuerRef.name }} Its certificate must be in the Secret {{ include "vault.expose.secretName" . }}, or browsers show a warning.{{ end }}
-{{- if and (not $expose.traefikSeesClients) (eq (include "vault.expose.trafficPolicy" .) "Cluster") }}
-Traefik does not see its clients' addresses, so the audit log and lockouts cannot tell them apart. See docs/guides/expose.md.
+{{- if not (or $expose.traefikSeesClients $expose.sourceRanges) }}
+By default, K3s hides the clients' addresses from the audit log and from lockouts. To change that, see docs/guides/expose.md.
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -157,9 +157,13 @@ It also omits server.expose, so that a recovery does not depend on Traefik or ce
 #   {{ $exec }} login -method=userpass username=admin
 #   {{ $exec }} operator doctor
 #
-{{- with .Values.server.expose.host }}
-# Then set server.expose.host={{ . }} again, as in docs/guides/expose.md.
-# Passkeys for that address do not work before.
+{{- if .Values.server.expose.host }}
+{{- /* A new Traefik must be checked again. */}}
+{{- $expose := omit .Values.server.expose "traefikSeesClients" }}
+# Then publish the servers again, as in docs/guides/expose.md. Until then,
+# passkeys for {{ $expose.host }} do not work. The values were:
+#
+#   --set-json '{{ print "server.expose=" (toRawJson $expose) | replace "'" "'\\''" }}'
 #
 {{- end }}
 # If they stay empty or sealed, do not initialize them. Look for a typo below,

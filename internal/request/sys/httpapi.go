@@ -63,7 +63,7 @@ type SealStatus struct {
 	Removed          bool   `json:"removed_from_cluster"`
 	ClusterName      string `json:"cluster_name,omitempty"`
 	ClusterID        string `json:"cluster_id,omitempty"`
-	PublicAddress    string `json:"public_address,omitempty" help:"URL at which people reach the cluster. Omitted if no listener has public_address."`
+	PublicAddress    string `json:"public_address,omitempty" help:"URL at which people reach the cluster. Omitted without a public listener."`
 
 	Trial bool `json:"trial,omitempty" help:"Whether the server is in trial mode, in which it takes no backups and contacts no external system."`
 

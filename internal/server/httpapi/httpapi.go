@@ -52,14 +52,15 @@ type Config struct {
 
 // Handler serves the API of one node. Safe for concurrent use.
 type Handler struct {
-	node     *node.Node
-	logger   hclog.Logger
-	buffers  buffers
-	config   Config
-	browsers *browsers
-	guards   []guard                     // headers of every response; the values are shared, so never modify them
-	local    map[string]http.HandlerFunc // paths served in every node state
-	open     []openPath                  // paths that the active node serves outside the gateway's routes
+	node      *node.Node
+	logger    hclog.Logger
+	buffers   buffers
+	config    Config
+	browsers  *browsers
+	anonymous *anonymousLimit             // nil unless the listener is public
+	guards    []guard                     // headers of every response; the values are shared, so never modify them
+	local     map[string]http.HandlerFunc // paths served in every node state
+	open      []openPath                  // paths that the active node serves outside the gateway's routes
 }
 
 // openPath serves one path on the active node, or all below it if it ends in a slash. The body authenticates
@@ -104,6 +105,9 @@ func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 		open:     openPaths(config.Public, n),
 	}
 	h.local = h.localPaths()
+	if config.Exposed {
+		h.anonymous = newAnonymousLimit()
+	}
 	return h
 }
 
@@ -207,7 +211,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 		writeJSON(w, http.StatusOK, h.node.Unsealer.Instance())
 		return
 	}
-	if err := cmp.Or(x.check(), h.checkSnapshotRef(x)); err != nil {
+	if err := cmp.Or(x.check(), h.checkSnapshotRef(x), h.chargeAnonymous(x, recordOverhead+len(r.RequestURI))); err != nil {
 		h.respondError(w, x.id, err)
 		return
 	}
@@ -228,6 +232,9 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	}
 	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, readTimeout, func() sender { return h.senderOf(x) })
 	defer release()
+	if err == nil {
+		err = h.chargeAnonymous(x, len(body))
+	}
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)
 	}

@@ -121,8 +121,8 @@ func shareSource(r *http.Request) string {
 	return cluster.Source(at.Addr()).String()
 }
 
-var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests, because it has "+
-	"public_address or disable_unseal_endpoints: use another listener of this server")
+var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests, because it is "+
+	"public or has disable_unseal_endpoints: use another listener of this server")
 
 // refuseSetup refuses writes to a path that sets up or unseals the node.
 func (h *Handler) refuseSetup(next http.HandlerFunc) http.HandlerFunc {

@@ -84,10 +84,10 @@ func (s *Site) Helm(t *testing.T, flags ...string) *exec.Cmd {
 	return cmd
 }
 
-// Upgrade runs Helm, and returns its output.
-func (s *Site) Upgrade(t *testing.T, flags ...string) string {
+// Upgrade runs Helm.
+func (s *Site) Upgrade(t *testing.T, flags ...string) {
 	t.Helper()
-	return output(t, s.Helm(t, flags...))
+	output(t, s.Helm(t, flags...))
 }
 
 // Kubectl runs kubectl in the namespace vault, unless args name another.
@@ -139,15 +139,15 @@ func (s *Site) createPublicCertificate(t *testing.T) {
 	s.CAFile = filepath.Join(dir, "ca.crt")
 }
 
-// publicListener returns the last listener block of the chart's configuration.
+// publicListener returns that block of the chart's configuration.
 func (s *Site) publicListener(t *testing.T) string {
 	t.Helper()
 	config := s.Kubectl(t, "get", "configmap/vault-config", "-o", `jsonpath={.data.extraconfig-from-values\.hcl}`)
-	blocks := regexp.MustCompile(`(?ms)^listener "tcp" \{.*?^\}`).FindAllString(config, -1)
-	if len(blocks) != 2 {
-		t.Fatalf("want two listeners in:\n%s", config)
+	block := regexp.MustCompile(`(?ms)^listener "public" \{.*?^\}`).FindString(config)
+	if block == "" {
+		t.Fatalf("no public listener in:\n%s", config)
 	}
-	return blocks[1]
+	return block
 }
 
 func (s *Site) runStrongroom(t *testing.T, args ...string) {

@@ -40,7 +40,7 @@ func (s *Site) defineKinds(t *testing.T) {
 	s.Kubectl(t, "wait", "--for=condition=Established", "--timeout=3m", "crd", "--all")
 }
 
-// startTraefik starts Traefik with the entry points that it has in K3s, and waits until it serves the site.
+// startTraefik starts Traefik with the settings that it has in K3s, and waits until it serves the site.
 func (s *Site) startTraefik(t *testing.T) {
 	t.Helper()
 	s.Web = freeport.Addr(t)
@@ -48,7 +48,7 @@ func (s *Site) startTraefik(t *testing.T) {
 
 	cmd := exec.CommandContext(t.Context(), filepath.Join(conda.Require(t, "traefik=3.7"), "traefik"),
 		"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
-		"--providers.providersThrottleDuration=100ms", "--providers.kubernetesCRD",
+		"--providers.providersThrottleDuration=100ms", "--providers.kubernetesCRD.allowEmptyServices",
 		"--entryPoints.web.address="+s.Web, "--entryPoints.websecure.address="+s.websecure)
 	cmd.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + s.Kube.Kubeconfig}
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()

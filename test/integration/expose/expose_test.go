@@ -117,7 +117,7 @@ func routeTo(t *testing.T, s *traefiktest.Site, node int) {
 	t.Helper()
 	client := s.Client(t, colleague)
 	s.Kubectl(t, "delete", "endpointslice/vault-public")
-	traefiktest.Await(t, client, http.StatusNotFound)
+	traefiktest.Await(t, client, http.StatusServiceUnavailable)
 
 	s.RouteTo(t, node)
 	traefiktest.Await(t, client, http.StatusOK)
@@ -275,9 +275,6 @@ func testSourceRanges(t *testing.T, s *traefiktest.Site) {
 	out, err := s.Helm(t, ranges).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "externalTrafficPolicy: Local") {
 		t.Errorf("ranges that Traefik cannot enforce: %v\n%s", err, out)
-	}
-	if notes := s.Upgrade(t); !strings.Contains(notes, "Traefik does not see its clients' addresses") {
-		t.Errorf("the notes lack the warning:\n%s", notes)
 	}
 
 	setPolicy("Local")

@@ -3550,7 +3550,7 @@ export interface components {
             nonce: string;
             /** @description Number of key shares submitted so far. */
             progress: number;
-            /** @description URL at which people reach the cluster. Omitted if no listener has public_address. */
+            /** @description URL at which people reach the cluster. Omitted without a public listener. */
             public_address?: string;
             recovery_seal: boolean;
             recovery_seal_type?: string;
