@@ -1,5 +1,5 @@
 // The search finds tasks, key names and people, and forgives a typo.
-import { api, both, enter, eventually, expect, keys, lacksSecret, tokenWith } from './lib.mjs'
+import { absent, api, both, enter, eventually, expect, keys, lacksSecret, tokenWith } from './lib.mjs'
 import { adaToken, withSampleData } from './sample-data.mjs'
 
 const search = (page, text) => page.getByRole('combobox', { name: 'Global search' }).fill(text)
@@ -58,8 +58,42 @@ export const keyNames = withSampleData(async () => {
   const token = await tokenWith({ 'secret/metadata/*': ['list'], 'secret/subkeys/teams/payments/*': ['read'] }, 'key-names')
   const narrow = await enter(token, '/secrets')
   await search(narrow, 'stripe_webhook')
-  await narrow.getByText('1 found. Keys were not searched in secrets that your token cannot read.').waitFor()
+  await narrow.getByText('1 found.').waitFor()
   await eventually(() => options(narrow), [hers], 'the results with few rights')
+  const unread = narrow.getByText('Keys were not searched in secrets that your token cannot read.')
+  await absent(unread, 'a warning after a successful search')
+  await search(narrow, 'no_such_key')
+  await unread.waitFor()
+})
+
+export const withoutList = withSampleData(async () => {
+  const page = await enter(await tokenWith({ 'secret/data/teams/*': ['read'] }, 'no-list'), '/secrets')
+  await search(page, 'stripe_webhook')
+  await page.getByText('only in folders that your token may list').waitFor()
+  await both(page, 'search-without-list')
+})
+
+export const wholeNames = withSampleData(async () => {
+  await api('POST', 'secret/data/dbr', { data: { key: 'v' } })
+  await api('POST', 'auth/userpass/users/dbrown', { password: 'a long password' })
+  const { entity_id: id } = (await api('POST', 'auth/userpass/login/dbrown', { password: 'a long password' }, '')).auth
+
+  const page = await enter(keys.root, '/secrets')
+  await search(page, 'dbr')
+  await eventually(() => options(page), ['/ui/secrets/secret%2F/show/dbr', `/ui/identity/entity/${id}`], 'the results for the secret’s name')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'dbr', exact: true, level: 1 }).waitFor()
+
+  await api('POST', 'secret/data/brown', { data: { key: 'v' } })
+  await api('POST', 'secret/data/dan-brown-notes', { data: { key: 'v' } })
+  await api('POST', `identity/entity/id/${id}`, { name: 'Dan Brown' })
+  await page.reload()
+  for (const [text, url] of [['brown', '/ui/secrets/secret%2F/show/brown'], ['dan brown', `/ui/identity/entity/${id}`]]) {
+    await search(page, text)
+    await page.getByText(/^\d+ found/).waitFor()
+    await eventually(async () => (await options(page))[0], url, `the first result for ${text}`)
+  }
+  await api('DELETE', `identity/entity/id/${id}`)
 })
 
 export const people = withSampleData(async () => {
@@ -98,4 +132,7 @@ export const newSecret = withSampleData(async () => {
   await search(hers, 'create a secret')
   await eventually(() => first(hers), create, 'her folder')
   await expect(hers.getByRole('option', { name: 'Create a secret in' }), 'her folders').toHaveCount(1)
+
+  await search(hers, 'new secret prod')
+  await eventually(() => first(hers), create, 'her folder, although no folder has that name')
 })

@@ -195,6 +195,8 @@ const parts = {
     ['search: input stays with its record', search.namesake],
     ['search: tasks and typos', searchTasks.tasksAndTypos],
     ['search: key names', searchTasks.keyNames],
+    ['search: without list', searchTasks.withoutList],
+    ['search: whole names first', searchTasks.wholeNames],
     ['search: people', searchTasks.people],
     ['search: new secret', searchTasks.newSecret],
     ['first engine: one button', emptyCluster.firstEngine],

@@ -107,6 +107,6 @@ function status({ results, total, searching, error }: Found) {
   if (searching) return 'Searching…'
   if (error) return `Secrets, policies and roles were not searched. ${explain(error).what}`
   if (total === 0 && results.length > 0) return 'No exact match. These have a similar spelling.'
-  if (total === 0) return 'No matches in this namespace. The search covers only names that your token can see, and no values.'
+  if (total === 0) return 'No matches in this namespace. The search finds secrets and keys only in folders that your token may list, and no values.'
   return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found.`
 }

@@ -10,7 +10,7 @@ const isVerb = (word: string) => ['new', 'create', 'add'].includes(word)
 const isNoun = (word: string) => 'secret'.startsWith(word)
 const parentOf = (path: string) => path.replace(/[^/]*$/, '')
 
-/** For a query such as "new secret", the folders in which the token may create one. The open folder comes first. Other words filter them. */
+/** For a query such as "new secret", the folders in which the token may create one. The open folder comes first. */
 export function useNewSecret(mounted: Mounts | undefined, words: string[]) {
   const enabled = words.some(isVerb) && words.some(isNoun)
   const open = useParams({ strict: false })
@@ -23,20 +23,21 @@ export function useNewSecret(mounted: Mounts | undefined, words: string[]) {
   const newPath = ({ mount, data, folder }: (typeof places)[number]) => `${mount}${data}${folder}new-secret`
   const granted = useQuery({ ...capabilities(places.map(newPath)), enabled: enabled && places.length > 0 })
   const rules = useQuery({ ...usable, enabled })
-  if (!enabled) return { results: [], isLoading: false }
+  if (!enabled) return { results: [], fallback: [], isLoading: false }
 
   const inRules = (rules.data?.items ?? [])
     .filter((item) => item.kind === 'secret' && item.actions.includes('create'))
     .map(({ mount, literal }) => ({ mount, folder: parentOf(literal) }))
+  const allowed = [...places.filter((place) => allows(granted.data?.[newPath(place)], 'create')), ...inRules]
+
+  // Other words may name a folder. If none matches, they may be the new secret's name.
   const filters = words.filter((word) => !isVerb(word) && !isNoun(word))
-  const results = [...places.filter((place) => allows(granted.data?.[newPath(place)], 'create')), ...inRules]
-    .filter(({ mount, folder }) => filters.every((word) => foldForSearch(mount + folder).includes(word)))
-    .map(
-      ({ mount, folder }): Result => ({
-        text: `Create a secret in ${mount}${folder}`,
-        kind: 'page',
-        link: { to: '/secrets/$mount/create/$', params: { mount, _splat: folder } },
-      }),
-    )
-  return { results, isLoading: granted.isLoading || rules.isLoading }
+  const matching = allowed.filter(({ mount, folder }) => filters.every((word) => foldForSearch(mount + folder).includes(word)))
+  return { results: matching.map(createIn), fallback: matching.length > 0 ? [] : allowed.map(createIn), isLoading: granted.isLoading || rules.isLoading }
 }
+
+const createIn = ({ mount, folder }: { mount: string; folder: string }): Result => ({
+  text: `Create a secret in ${mount}${folder}`,
+  kind: 'page',
+  link: { to: '/secrets/$mount/create/$', params: { mount, _splat: folder } },
+})

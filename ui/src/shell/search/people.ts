@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { foldForSearch } from '../../api/names'
 import { allows, capabilities, type Mounts } from '../../api/queries'
-import { named } from '../../pages/identity/identity'
+import { type Named, named } from '../../pages/identity/identity'
 import { isGenerated } from '../../pages/identity/labels'
 import { hasPassword, isPerson, mountName, withoutAlias } from '../../pages/identity/people/person'
 import { userpassMounts } from '../../pages/identity/people/users'
@@ -11,6 +11,7 @@ import { type Result, startsWord } from './match'
 const entities = 'identity/entity/id'
 const anyEntity = `${entities}/any`
 const anyUser = ({ mount_path }: { mount_path: string }) => `${mount_path}users/any`
+const namesOf = ({ name, aliases = [] }: Named) => [...(isGenerated(name) ? [] : [name]), ...aliases.map((alias) => alias.name)].map(foldForSearch)
 
 /** Finds people, if the token may open their pages. The server's search knows only userpass users, so entities are matched here. */
 export function usePeople(mounted: Mounts | undefined, enabled: boolean) {
@@ -20,14 +21,8 @@ export function usePeople(mounted: Mounts | undefined, enabled: boolean) {
   const listed = useQuery({ ...named('entity'), enabled: enabled && mayOpen })
   const people = (mayOpen ? (listed.data ?? []) : []).filter((entity) => isPerson(entity.aliases ?? []))
 
-  function matching(words: string[]) {
-    return people
-      .filter(({ name, aliases = [] }) => {
-        const names = foldForSearch([isGenerated(name) ? '' : name, ...aliases.map((alias) => alias.name)].join(' '))
-        return words.every((word) => startsWord(names, word))
-      })
-      .map(entityResult)
-  }
+  const matching = (words: string[]) => people.filter((entity) => words.every((word) => startsWord(namesOf(entity).join(' '), word))).map(entityResult)
+  const withName = (name: string) => people.filter((entity) => namesOf(entity).includes(foldForSearch(name))).map(entityResult)
 
   /** The person who signs in as a user that the server found. */
   function ownerOf({ mount, name }: Item): Result | undefined {
@@ -42,7 +37,7 @@ export function usePeople(mounted: Mounts | undefined, enabled: boolean) {
     return { text: `${name} (${mountName(login)})`, kind: 'person', link: { to: '/identity/user/$mount/$name', params: { mount: mountName(login), name } } }
   }
 
-  return { matching, ownerOf, isLoading: granted.isLoading || listed.isLoading, failed: mayOpen && listed.isError }
+  return { matching, withName, ownerOf, isLoading: granted.isLoading || listed.isLoading, failed: mayOpen && listed.isError }
 }
 
 const entityResult = ({ id, label }: { id: string; label: string }): Result => ({

@@ -79,13 +79,15 @@ export function useResults(query: string, immediately: boolean) {
   const matching = (matcher: Matcher) => candidates.filter((result) => words.every((word) => matcher(result, word)))
   const serverResult = (item: Item) => people.ownerOf(item) ?? itemResult(item)
   const persons = query ? people.matching(words) : []
-  const named = loading ? [] : [...newSecret.results, ...matching(byName), ...persons.slice(0, maxPeople)]
+  const named = loading ? [] : [...newSecret.results, ...matching(byName), ...people.withName(query)]
 
   // Weaker matches wait for the server and follow its results. So Enter never opens one too early, and no row moves under the selection.
   const later = [
     ...(found?.results ?? []).map(serverResult),
+    ...persons.slice(0, maxPeople),
     ...matching(byKeyword),
     ...(found?.keys?.results ?? []).map((match) => ({ ...itemResult(match), keys: match.keys })),
+    ...newSecret.fallback,
   ]
   const exact = unique(searching ? named : [...named, ...later])
   const omitted = Math.max(persons.length - maxPeople, 0) + beyondLimit(found) + beyondLimit(found?.keys)
@@ -96,7 +98,7 @@ export function useResults(query: string, immediately: boolean) {
     guessed,
     gaps: [
       ...(response?.warnings ?? []),
-      ...(found?.keys?.denied ? ['Keys were not searched in secrets that your token cannot read.'] : []),
+      ...(guessed && found?.keys?.denied ? ['Keys were not searched in secrets that your token cannot read.'] : []),
       ...(people.failed ? ['People could not be listed.'] : []),
     ],
     searching,
