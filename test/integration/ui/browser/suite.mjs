@@ -271,6 +271,8 @@ const parts = {
     ['audit log: hides only my browsing', secretReaders.hidesBrowsing],
     ['who has access: one row each', whoHasAccess.oneRowEach],
     ['people: access and last sign-in', whoHasAccess.people],
+    ['people: a session that outlives its policy', whoHasAccess.openSession],
+    ['people: sign-ins in a long audit log', whoHasAccess.longLog],
     ['people: a new rule for a second factor', whoHasAccess.newRule],
     ['policies show their paths and holders', policyLists.pathsAndHolders],
     ['policies are chosen with chips', policyLists.chooseWithChips],

@@ -1,5 +1,5 @@
 // Who has access to a secret, and what People says about each person.
-import { absent, api, both, button, enter, eventually, expect, keys } from './lib.mjs'
+import { absent, api, both, button, enter, eventually, expect, keys, settled } from './lib.mjs'
 import { addColleague, openPerson, signInAndEnrol } from './people.mjs'
 
 const password = 'a long password'
@@ -36,6 +36,8 @@ export const oneRowEach = inNamespace('principals', async ({ namespace, post, si
 
   const members = [await signIn('ada', ['writer']), await signIn('bob')].map((auth) => auth.entity_id)
   await signIn('cleo', ['admin'])
+  await signIn('config', ['reader'])
+  await post('identity/entity', { name: 'billing-service', policies: ['reader'] })
   await post('identity/group', { name: 'finance', policies: ['reader'], member_entity_ids: members })
   await post('identity/group', { name: 'sso', type: 'external', policies: ['reader'] })
   await post('sys/auth/eu/users', { type: 'ldap' })
@@ -50,13 +52,16 @@ export const oneRowEach = inNamespace('principals', async ({ namespace, post, si
   await eventually(local, [
     'person ada (userpass) | Editor',
     'person bob (userpass) | Viewer',
-    'person cleo (userpass) | Administrator',
+    'person cleo (userpass) | Editor Can also destroy a version and delete all versions',
+    'person config (userpass) | Viewer',
     'application ci auth/approle/role/ci | Write only Can update',
     'group sso all members, listed here or not | Viewer',
     'role config auth/eu/users/config anyone who may use it | Viewer',
+    'entity billing-service | Viewer',
     'token token-backup | Viewer',
   ], 'who has access')
 
+  await page.getByLabel('Filter people and applications').waitFor()
   await absent(page.getByRole('link', { name: 'reader' }), 'policies before a disclosure is opened')
   await page.getByRole('row', { name: 'bob (userpass)' }).getByText('Rules').click()
   await expect(page.getByRole('link', { name: 'reader' }), 'the policy of his user, entity and token').toHaveCount(1)
@@ -68,7 +73,7 @@ export const oneRowEach = inNamespace('principals', async ({ namespace, post, si
   // Without the right to read groups, their members are unknown.
   await post('sys/policies/acl/auditor', policy({ 'sys/access/who': ['read', 'sudo'], 'kv/metadata/*': ['read'] }))
   const auditor = await enter((await post('auth/token/create', { policies: ['auditor'] })).auth.client_token, `/secrets/kv%2F/show/db?tab=access&namespace=${namespace}`)
-  await auditor.getByText('3 people, 2 groups, 2 roles, 1 entity and 1 token with access').waitFor()
+  await auditor.getByText('4 people, 2 groups, 2 roles, 2 entities and 1 token with access').waitFor()
 })
 
 export const people = inNamespace('sign-ins', async ({ namespace, post, signIn }) => {
@@ -83,20 +88,62 @@ export const people = inNamespace('sign-ins', async ({ namespace, post, signIn }
     await view.goto(new URL(`/ui/identity?namespace=${namespace}`, view.url()).href)
     await eventually(() => cells(view, 'People', [0, 3, 4]), want, 'the people')
   }
-  const others = ['ada (userpass) | reader | TIME', 'bob (userpass) | only the default policy | TIME']
-  await shows(page, [...others, 'grace | only the default policy | none found'])
+  const others = ['ada (userpass) | reader | TIME', 'bob (userpass) | default open sessions may have more | TIME']
+  await shows(page, [...others, 'grace | default open sessions may have more | none found'])
 
   const { token } = await signInAndEnrol('grace', first, { namespace })
   await post('auth/token/revoke-self', {}, token)
-  await shows(page, [...others, 'grace | only the default policy | TIME'])
+  await shows(page, [...others, 'grace | default open sessions may have more | TIME'])
   await both(page, 'people-sign-ins')
 
   const rights = { 'identity/entity/*': ['read', 'list'], 'auth/token/accessors': ['list', 'sudo'], 'auth/token/lookup-accessor': ['update'] }
   await post('sys/policies/acl/helper', policy(rights))
   const helper = await enter((await post('auth/token/create', { policies: ['helper'] })).auth.client_token, `/identity?namespace=${namespace}`)
   const unread = 'a login or group could not be read'
-  await shows(helper, [`ada (userpass) | ${unread} | unknown`, `bob (userpass) | ${unread} | TIME or later`, `grace | ${unread} | unknown`])
-  await helper.getByText('The audit log was not searched').waitFor()
+  await shows(helper, [`ada (userpass) | ${unread} | unknown`, `bob (userpass) | ${unread} | unknown`, `grace | ${unread} | unknown`])
+  await helper.getByText('Sign-ins are unknown: your token may not search the audit log.').waitFor()
+})
+
+export const openSession = inNamespace('open-session', async ({ namespace, post, signIn }) => {
+  await signIn('ada', ['reader'])
+  await api('DELETE', `${namespace}/auth/userpass/users/ada`)
+  await signIn('bob', ['reader'])
+  await post('auth/userpass/users/bob', { token_policies: [] })
+
+  const page = await enter(keys.root, `/identity?namespace=${namespace}`)
+  const rows = ['ada (userpass) | open sessions may still have access', 'bob (userpass) | default open sessions may have more']
+  await eventually(() => cells(page, 'People', [0, 3]), rows, 'their access')
+
+  await openPerson(page, 'ada (userpass)')
+  await page.getByText('An open session keeps the policies of its login').waitFor()
+  await eventually(() => cells(page, 'Sessions', [2]), ['default reader'], 'her session')
+  await both(page, 'person-with-session', { fullPage: true })
+  await page.setViewportSize({ width: 390, height: 800 })
+  await both(page, 'small-person-with-session', { fullPage: true })
+
+  await page.goBack()
+  await eventually(() => cells(page, 'People', [0]), ['ada (userpass)', 'bob (userpass)'], 'the people on a phone')
+  await settled(page)
+  await both(page, 'small-people', { fullPage: true })
+})
+
+export const longLog = inNamespace('long-log', async ({ namespace, signIn }) => {
+  await signIn('ada')
+  const page = await enter(keys.root, `/identity?namespace=${namespace}`)
+  await page.route('**/v1/sys/internal/audit/search?*', async (route) => {
+    const url = new URL(route.request().url())
+    url.searchParams.delete('cursor')
+    const json = await (await route.fetch({ url: url.href })).json()
+    await route.fulfill({ json: { ...json, data: { ...json.data, next: 'more' } } })
+  })
+  await settled(page)
+
+  const tokenRequests = []
+  page.on('request', (request) => /auth\/token\/.*accessor/.test(request.url()) && tokenRequests.push(request.url()))
+  await page.reload()
+  await button(page, 'Search further').waitFor()
+  await eventually(() => cells(page, 'People', [0, 4]), ['ada (userpass) | TIME'], 'her last sign-in')
+  await eventually(() => tokenRequests, [], 'lookups of tokens')
 })
 
 /** A rule that is newer than the page's cache must not show as "Not required", not even until the response arrives. */

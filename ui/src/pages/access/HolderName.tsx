@@ -15,13 +15,16 @@ import { isLoginToken, type Kind, kindOf, type Methods, methodOf, methodsIn, nam
 /** A policy, person, role, group, entity or token, with a link to its page and who is behind it. */
 export function HolderName({ holder, kind }: { holder: Holder; kind?: Kind }) {
   const { data: methods = {} } = useQuery(methodsIn(namespaceOf(holder)))
+  const mount = userMount(holder, methods)
+  const isNamedAfterEntity = isLoginToken(holder) || !!mount
+
   return (
     <div className="break">
       <Badge>{kind ?? kindOf(holder, methods)}</Badge>{' '}
       <RecordLink path={holder.path} namespace={holder.namespace ?? ''} link={holderLink(holder, methods)}>
-        <Name holder={holder} />
+        {mount ? <Person holder={holder} mount={mount} /> : <Name holder={holder} />}
       </RecordLink>
-      {holder.entity && !isNamedAfterEntity(holder) && (
+      {holder.entity && !isNamedAfterEntity && (
         <div className="small muted">
           belongs to <Entity holder={holder} name={holder.entity} />
         </div>
@@ -36,13 +39,9 @@ export function HolderName({ holder, kind }: { holder: Holder; kind?: Kind }) {
 }
 
 const useIsLocal = (holder: Holder) => useNamespace() === namespaceOf(holder)
-const isNamedAfterEntity = (holder: Holder) => isLoginToken(holder) || !!userMount(holder)
 
 function Name({ holder }: { holder: Holder }) {
   const { kind, name, path, entity } = holder
-  const mount = userMount(holder)
-
-  if (mount) return <Person holder={holder} mount={mount} />
   if (kind === 'entity') return <Entity holder={holder} name={name} id={path.split('/').at(-1)} />
   if (isLoginToken(holder)) return <Entity holder={holder} name={entity} fallback={actorName({ displayName: name, path })} />
   return kind === 'token' && name === 'token' ? '(no name)' : name

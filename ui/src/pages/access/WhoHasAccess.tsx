@@ -42,7 +42,7 @@ export function WhoHasAccess({ actions }: { actions: Actions }) {
                 <FilteredTable
                   label="Who has access"
                   one="row"
-                  many="rows"
+                  filterLabel="Filter people and applications"
                   rows={principals}
                   id={(row) => row.id}
                   text={(row) => `${row.label} ${row.kind}`}

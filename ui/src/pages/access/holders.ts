@@ -4,7 +4,7 @@ import type { Holder } from '../../api/generated'
 import { allows, capabilities } from '../../api/queries'
 import { session } from '../../api/session'
 
-// What kind of holder a report names. `vault policy who` uses the same rules.
+// What kind of holder a report names. `vault policy who` has similar rules.
 
 /** Auth methods by path, such as "userpass/". */
 export type Methods = Record<string, { type: string }>
@@ -34,12 +34,18 @@ export function methodOf({ path }: Pick<Holder, 'path'>, methods: Methods) {
 /** People use the JWT and certificate methods too. */
 export const isApplicationMethod = (type?: string) => type === 'approle' || type === 'kubernetes'
 
-/** "config" stands for a whole LDAP or GitHub mount, whose own path may end in users/. */
-const appliesToEveryone = ({ name, path }: Pick<Holder, 'name' | 'path'>) => path.endsWith('/map/users/default') || name === 'config'
+/** "config" stands for a whole LDAP or GitHub mount, whose own path may end in users/. If the mount is unknown, only an entity proves a user. */
+function appliesToEveryone({ name, path, entity }: Holder, methods: Methods) {
+  if (path.endsWith('/map/users/default')) return true
+
+  const method = methodOf({ path }, methods)
+  return method ? path === `auth/${method.mount}/config` : name === 'config' && !entity
+}
 
 /** Reports list the users of userpass, LDAP and GitHub as roles. Returns such a user's mount, and undefined for any other holder. */
-export function userMount({ kind, name, path }: Pick<Holder, 'kind' | 'name' | 'path'>) {
-  if (kind !== 'role' || appliesToEveryone({ name, path }) || !path.endsWith(name)) return undefined
+export function userMount(holder: Holder, methods: Methods) {
+  const { kind, name, path } = holder
+  if (kind !== 'role' || appliesToEveryone(holder, methods) || !path.endsWith(name)) return undefined
 
   return /^auth\/(.+?)(\/map)?\/users\/$/.exec(path.slice(0, -name.length))?.[1]
 }
@@ -49,7 +55,7 @@ export const isLoginToken = ({ kind, path }: Holder) => kind === 'token' && !pat
 export type Kind = Holder['kind'] | 'person' | 'application'
 
 export function kindOf(holder: Holder, methods: Methods = {}): Kind {
-  if (userMount(holder)) return 'person'
+  if (userMount(holder, methods)) return 'person'
   if (holder.kind === 'role' && isApplicationMethod(methodOf(holder, methods)?.type)) return 'application'
   return holder.kind
 }

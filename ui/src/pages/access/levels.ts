@@ -1,4 +1,3 @@
-import type { Rule } from '../../api/generated'
 import { capital } from '../../kit/text'
 import { conditionsOf } from './Conditions'
 import type { ActionGrant } from './principals'
@@ -10,8 +9,6 @@ export const listed = (items: string[]) => conjunction.format(items)
 
 const permanent = ['destroy a version', 'delete all versions', 'delete permanently']
 
-const isAdministrative = ({ path, capabilities }: Rule) => path === '*' && (capabilities.includes('root') || capabilities.includes('sudo'))
-
 /** The word for what these grants allow on a secret. Viewer and Editor mean what they do in "Give access". */
 export function levelOf(grants: ActionGrant[]): { level: string; extra?: string } {
   const actions = [...new Set(grants.map((grant) => grant.action))]
@@ -21,7 +18,7 @@ export function levelOf(grants: ActionGrant[]): { level: string; extra?: string 
   if (reads && actions.length === 1) return { level: 'Viewer' }
   if (updates.length === 0) return { level: 'Custom', extra: `Can ${listed(actions)}` }
   if (!reads) return { level: 'Write only', extra: `Can ${listed(actions)}` }
-  if (updates.some((grant) => grant.rules.some(isAdministrative))) return { level: 'Administrator' }
+  if (updates.some((grant) => grant.rules.some((rule) => rule.policy === 'root'))) return { level: 'Administrator' }
 
   const beyondEditor = actions.filter((action) => permanent.includes(action))
   return { level: 'Editor', extra: beyondEditor.length > 0 ? `Can also ${listed(beyondEditor)}` : undefined }

@@ -29,6 +29,17 @@ test('a person has one row, apart from a namesake and the tokens that she create
   ).toEqual(['person ada 3', 'entity Ada 1', 'token token-backup 1'])
 })
 
+test('a user named config has one row', () => {
+  const user = grant('role', 'config', 'auth/staff/users/config', { entity: 'Con' })
+  expect(rows(user, grant('token', 'staff-config', 'auth/staff/login/config', { entity: 'Con' }))).toEqual(['person config 2'])
+})
+
+test('an entity without a login is neither a person nor an application', () => {
+  const entities = [{ id: '1', name: 'billing', label: 'billing' }]
+  const { principals } = principalsOf([grant('entity', 'billing', 'identity/entity/id/1')], { ...directory, entities })
+  expect(principals.map((row) => row.kind)).toEqual(['entity'])
+})
+
 test('only policies and groups with known members have no row', () => {
   const groups = [grant('group', 'internal', 'identity/group/id/1'), grant('group', 'other', 'identity/group/id/2')]
   expect(rows(grant('policy', 'reader', 'sys/policies/acl/reader'), ...groups)).toEqual(['group other 1'])
@@ -63,6 +74,14 @@ test.each([
   ['delete', { level: 'Custom', extra: 'Can delete' }],
 ])('the level of %s', (actions, level) => {
   expect(levelOf(actions.split(',').map((action) => grant('entity', 'a', 'a', { action })))).toEqual(level)
+})
+
+test.each([
+  ['root', ['root'], 'Administrator'],
+  ['nearly-all', ['read', 'update', 'sudo'], 'Editor'],
+])('the level of the policy %s on every path', (policy, capabilities, level) => {
+  const grants = ['read', 'update'].map((action) => grant('entity', 'a', 'a', { action, rules: [{ path: '*', capabilities, policy }] }))
+  expect(levelOf(grants).level).toBe(level)
 })
 
 test('a limit is shown unless another grant lifts it', () => {

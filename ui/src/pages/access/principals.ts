@@ -64,7 +64,7 @@ export function principalsOf(grants: ActionGrant[], directory: Directory) {
     if (holder.kind === 'entity') return holder.name
     if (isLoginToken(holder)) return holder.entity
 
-    const mount = userMount(holder)
+    const mount = userMount(holder, methodsOf(holder))
     if (!mount) return undefined
     if (holder.entity || !isLocal(holder)) return holder.entity
     return namesByLogin.get(`auth/${mount}/${foldCase(holder.name)}`) // a report names no entity for an LDAP user
@@ -75,14 +75,16 @@ export function principalsOf(grants: ActionGrant[], directory: Directory) {
     const type = methodOf(grant, methodsOf(grant))?.type
     if (!entity) {
       const holder = { ...grant, accessor: undefined, via: undefined, subjects: undefined }
-      if (userMount(grant) || isHumanMethod(type)) return { kind: 'person', holder, label: `${name} ${grant.name}` }
+      if (userMount(grant, methodsOf(grant)) || isHumanMethod(type)) return { kind: 'person', holder, label: `${name} ${grant.name}` }
       return { kind: isApplicationMethod(type) ? 'application' : 'entity', holder, label: `${name} ${grant.name}` }
     }
 
     const { id, label, aliases = [] } = entity
     const holder: Holder = { kind: 'entity', name, path: `identity/entity/id/${id}`, namespace: grant.namespace }
     if (isPerson(aliases)) return { kind: 'person', holder, label }
-    return { kind: aliases.every((alias) => isApplicationMethod(alias.mount_type)) ? 'application' : 'entity', holder, label }
+
+    const isApplication = aliases.length > 0 && aliases.every((alias) => isApplicationMethod(alias.mount_type))
+    return { kind: isApplication ? 'application' : 'entity', holder, label }
   }
 
   const applicationRoles = grants.filter((grant) => kindOf(grant, methodsOf(grant)) === 'application')

@@ -9,15 +9,15 @@ const pageSize = 50
 type Props<Row> = ComponentProps<typeof Table<Row>> & {
   /** The singular of `label`. */
   one: string
-  /** The plural, if `label` is not a noun. */
-  many?: string
+  /** Needed if `label` is not a noun. */
+  filterLabel?: string
   /** The text to filter by. The default is the row's ID. */
   text?: (row: Row) => string
   minRowsToFilter?: number
 }
 
 /** A table inside a card. A long one has a filter, and shows its rows a page at a time. */
-export function FilteredTable<Row>({ rows, one, many, text, empty, minRowsToFilter = 9, ...table }: Props<Row>) {
+export function FilteredTable<Row>({ rows, one, filterLabel, text, empty, minRowsToFilter = 9, ...table }: Props<Row>) {
   const [filter, setFilter] = useState('')
   const [limit, setLimit] = useState(pageSize)
   const list = useRef<HTMLDivElement>(null)
@@ -27,7 +27,7 @@ export function FilteredTable<Row>({ rows, one, many, text, empty, minRowsToFilt
       {(rows.length >= minRowsToFilter || filter) && (
         <div className="list-bar">
           <SearchField
-            label={`Filter ${counted(rows.length, one, many ?? table.label.toLowerCase())}`}
+            label={filterLabel ?? `Filter ${counted(rows.length, one, table.label.toLowerCase())}`}
             value={filter}
             onChange={setFilter}
             onKeyDown={(e) => e.key === 'Enter' && list.current?.querySelector<HTMLElement>('tbody a')?.click()}

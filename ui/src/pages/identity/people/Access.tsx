@@ -37,7 +37,7 @@ export function Access({ person }: { person: Person }) {
           label="Access"
           rows={rows}
           id={([policy]) => policy}
-          empty={<p className="card-body muted">No policies found.</p>}
+          empty={<p className="card-body muted">No assigned policies found.</p>}
           columns={[
             { head: 'Policy', cell: ([policy]) => <HeldPolicy name={policy} /> },
             { head: 'From', cell: ([, sources]) => <span className="break">{sources.join(' · ')}</span> },
@@ -45,7 +45,10 @@ export function Access({ person }: { person: Person }) {
         />
       )}
       {isIncomplete && <p className="list-bar">This list is incomplete: a login or group could not be read.</p>}
-      {external.length > 0 && <p className="list-bar small muted">Signing in with {external.join(' or ')} can add policies. Each session shows its own.</p>}
+      <p className="list-bar small muted">
+        {external.length > 0 && `Signing in with ${external.join(' or ')} can add policies. `}
+        An open session keeps the policies of its login, even after they are removed.
+      </p>
       {isEditing && person.entity && <EditPolicies entity={person.entity} onClose={() => setEditing(false)} />}
     </Card>
   )

@@ -57,7 +57,7 @@ function PeopleTable({ rows }: { rows: Row[] }) {
     <Card title={counted(rows.length, 'person', 'people')} flush actions={<AddButton />}>
       {found.data && rows.length > 0 && (
         <div className="list-bar">
-          <p className="small muted grow">{describeSources(found.data)}</p>
+          <p className="small muted grow">Access omits policies that only an open session still has. {found.data.coverage}</p>
           {found.data.hasMore && (
             <Button small busy={found.isFetching} onPress={() => setRounds(rounds * 8)}>
               Search further
@@ -79,7 +79,7 @@ function PeopleTable({ rows }: { rows: Row[] }) {
         }
         columns={[
           { head: 'Name', cell: (row) => (row.user ? <UserName label={row.label} user={row.user} /> : <PersonName {...row} />) },
-          { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') || <span className="muted">no login</span> },
+          { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') },
           { head: 'Groups', cell: (row) => !row.user && <GroupNames id={row.id} /> },
           { head: 'Access', cell: (row) => (row.user ? <AccessSummary person={row} /> : <EntityAccess {...row} />) },
           { head: 'Last sign-in', cell: (row) => (found.isPending ? <span className="muted">…</span> : <LastSignIn row={row} known={found.data} />) },
@@ -89,25 +89,15 @@ function PeopleTable({ rows }: { rows: Row[] }) {
   )
 }
 
-function describeSources({ sources, gaps }: SignIns) {
-  const summary = sources.length > 0 ? `Sign-ins come from ${sources.join(' and ')}, so some may be missing.` : 'Sign-ins are unknown.'
-  return [summary, ...gaps].join(' ')
-}
-
 function LastSignIn({ row, known }: { row: Row; known?: SignIns }) {
   const { data: entity } = useEntity(row.user ? undefined : row.id)
   if (!known) return <span className="muted">unknown</span>
 
   const ids = entity ? entityIds(entity) : [row.id]
-  const [latest] = ids.flatMap((id) => known.byEntity.get(id) ?? []).sort((a, b) => b.time - a.time)
-  if (!latest) return <span className="muted">{known.gaps.length > 0 ? 'unknown' : 'none found'}</span>
+  const times = ids.flatMap((id) => known.byEntity.get(id) ?? [])
+  if (times.length === 0) return <span className="muted">{known.isComplete ? 'none found' : 'unknown'}</span>
 
-  return (
-    <span>
-      <When at={latest.time} />
-      {!latest.isLatest && <span className="muted nowrap"> or later</span>}
-    </span>
-  )
+  return <When at={Math.max(...times)} />
 }
 
 function EntityAccess({ id, label }: Row) {

@@ -26,21 +26,19 @@ const listAccessors = (signal: AbortSignal, after?: string) => list('auth/token/
 export const hasManyTokens = async (signal: AbortSignal) => (await listAccessors(signal)).length >= pageSize
 
 /** The API cannot list tokens by entity, so this looks up every service token of the namespace. It fails if any lookup fails. */
-export async function lookUpTokens(isWanted: (token: SysTokenInfo) => boolean, signal: AbortSignal) {
+export async function findTokens(person: Person, signal: AbortSignal) {
   const lookUp = (accessor: string) => limited(signal, () => write('auth/token/lookup-accessor', { accessor }, { signal }).catch(ignoreGone))
   const found: SysTokenInfo[] = []
 
   let accessors = await listAccessors(signal)
   while (accessors.length > 0) {
     for (const response of await Promise.all(accessors.map(lookUp))) {
-      if (response && isWanted(response.data)) found.push(response.data)
+      if (response && ownsToken(person, response.data)) found.push(response.data)
     }
     accessors = await listAccessors(signal, accessors.at(-1))
   }
   return found
 }
-
-export const findTokens = (person: Person, signal: AbortSignal) => lookUpTokens((token) => ownsToken(person, token), signal)
 
 export const revokeToken = (accessor: string, confirmed: Confirmed) => write('auth/token/revoke-accessor', { accessor }, confirmed).catch(ignoreGone)
 
