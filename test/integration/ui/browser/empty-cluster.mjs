@@ -1,6 +1,6 @@
 // A new cluster, as its administrator first sees it.
 import { click } from './form-lib.mjs'
-import { absent, api, both, button, check, enter, equal, expect, keys, retype, setting, tokenWith } from './lib.mjs'
+import { absent, api, both, button, check, enter, equal, expect, keys, retype, setting, settled, tokenWith } from './lib.mjs'
 import { noRawError } from './raw-output.mjs'
 
 /** Every link of the start page and the menu opens without an error, and enabling an audit device takes no typing. */
@@ -113,4 +113,17 @@ export async function firstEngine() {
   await absent(enable(late), 'offers a second engine')
   equal((await api('GET', 'fresh/secret/data/kept')).data.data, { k: 'v' }, 'the secret')
   await api('DELETE', 'sys/namespaces/fresh')
+}
+
+/** The health report fills a phone's screen. */
+export async function firstEngineOnPhone() {
+  const page = await enter(keys.root, '/', { width: 390, height: 600 })
+  await page.route('**/v1/sys/internal/ui/mounts', async (route) => {
+    const json = await (await route.fetch()).json()
+    await route.fulfill({ json: { ...json, data: { ...json.data, secret: {} } } })
+  })
+  await page.reload()
+  await settled(page)
+  await expect(button(page, 'Enable KV at secret/')).toBeInViewport({ ratio: 1 })
+  await both(page, 'small-first-engine')
 }

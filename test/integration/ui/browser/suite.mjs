@@ -200,6 +200,7 @@ const parts = {
     ['search: people', searchTasks.people],
     ['search: new secret', searchTasks.newSecret],
     ['first engine: one button', emptyCluster.firstEngine],
+    ['first engine: on a phone', emptyCluster.firstEngineOnPhone],
     ['links: namespace and tab', links.shared],
     ['lists: policies and bindings', listSummaries.roles],
     ['lists: people by name', listSummaries.people],

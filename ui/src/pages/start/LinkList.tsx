@@ -1,5 +1,4 @@
 import { Link, type LinkProps } from '@tanstack/react-router'
-import type { ReactNode } from 'react'
 import { Icon, type IconName, Name } from '../../kit'
 
 export interface LinkRow {
@@ -9,9 +8,9 @@ export interface LinkRow {
   link: LinkProps
 }
 
-/** A section of the start page. `action` is a button below the rows. Without either, it is hidden. */
-export function LinkList({ title, rows, action, look = 'plain' }: { title: string; rows: LinkRow[]; action?: ReactNode; look?: 'plain' | 'accent' | 'card' }) {
-  if (rows.length === 0 && !action) return null
+/** A section of the start page. Without rows, it is hidden. */
+export function LinkList({ title, rows, look = 'plain' }: { title: string; rows: LinkRow[]; look?: 'plain' | 'accent' | 'card' }) {
+  if (rows.length === 0) return null
   return (
     <section className={`link-list ${look}`} aria-label={title}>
       <h2>
@@ -32,7 +31,6 @@ export function LinkList({ title, rows, action, look = 'plain' }: { title: strin
             </Link>
           </li>
         ))}
-        {action && <li className="link-list-action">{action}</li>}
       </ul>
     </section>
   )

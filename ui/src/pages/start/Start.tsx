@@ -27,7 +27,7 @@ export default function Start() {
   if (isPending) return <Loading />
   return (
     <div>
-      <PageHead title="Start" />
+      <PageHead title="Start">{offersFirstEngine && <EnableFirstEngine />}</PageHead>
       <div className="home">
         <div className="stack">
           {mayRead('sys/doctor') ? (
@@ -39,7 +39,7 @@ export default function Start() {
           {!isAdmin && <YourAccess />}
         </div>
         <div className="stack-l">
-          {isAdmin && <LinkList title="Next steps" rows={steps} look="accent" action={offersFirstEngine && <EnableFirstEngine />} />}
+          {isAdmin && <LinkList title="Next steps" rows={steps} look="accent" />}
           <LinkList title="Recent secrets" rows={secrets.slice(0, maxRows)} />
           {isAdmin && <LinkList title="Secrets engines" rows={engines.length > maxRows ? [...engines.slice(0, maxRows - 1), allEngines] : engines} />}
         </div>
