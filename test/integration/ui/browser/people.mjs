@@ -163,7 +163,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
 
   const admin = (await post('auth/token/create', { policies: ['all'] })).auth.client_token
   const page = await enter(admin, `/identity?namespace=${namespace}`)
-  await eventually(() => page.locator('tbody a').allInnerTexts(), ['alan (userpass)', 'barbara (userpass)', 'leftover (userpass)', 'lin (ldap)'], 'the people')
+  await eventually(() => page.locator('tbody a').allInnerTexts(), ['alan (userpass)', 'barbara (userpass)', 'Edsger', 'leftover (userpass)', 'lin (ldap)'], 'the people')
   await look(page, 'people-list')
 
   await button(page, 'Add a person').click()

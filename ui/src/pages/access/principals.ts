@@ -81,7 +81,7 @@ export function principalsOf(grants: ActionGrant[], directory: Directory) {
 
     const { id, label, aliases = [] } = entity
     const holder: Holder = { kind: 'entity', name, path: `identity/entity/id/${id}`, namespace: grant.namespace }
-    if (isPerson(aliases)) return { kind: 'person', holder, label }
+    if (aliases.length > 0 && isPerson(aliases)) return { kind: 'person', holder, label }
 
     const isApplication = aliases.length > 0 && aliases.every((alias) => isApplicationMethod(alias.mount_type))
     return { kind: isApplication ? 'application' : 'entity', holder, label }

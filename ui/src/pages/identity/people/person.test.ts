@@ -11,9 +11,9 @@ const ada = { label: 'ada', logins: [login], entity }
 const rule = (fields: Partial<Rule>) =>
   ({ name: 'person-id', auth_method_accessors: [], auth_method_types: [], identity_group_ids: [], identity_entity_ids: [], ...fields }) as Rule
 
-test('an application or an entity without a login is not a person', () => {
+test('an application is not a person', () => {
   const role = { ...login, mount_type: 'approle' }
-  expect([[], [role], [role, login]].map(isPerson)).toEqual([false, false, true])
+  expect([[role], [role, login]].map(isPerson)).toEqual([false, true])
 })
 
 test.each(['ada/', 'ada ', '..', '\u212aim'])('the alias %s does not name a user', (name) => {

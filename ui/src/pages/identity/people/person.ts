@@ -21,7 +21,7 @@ const humanMethods = ['userpass', 'ldap', 'oidc', 'github', 'okta', 'radius', 's
 export const isHumanMethod = (type = '') => humanMethods.includes(type)
 
 /** The server does not distinguish people from applications, so the auth methods decide. */
-export const isPerson = (logins: Login[]) => logins.some((login) => isHumanMethod(login.mount_type))
+export const isPerson = (logins: Login[]) => logins.length === 0 || logins.some((login) => isHumanMethod(login.mount_type))
 
 /** Whether the login names a userpass user. As a path, an alias such as "ada/" or one with a Kelvin sign would reach somebody else. */
 export const hasPassword = ({ name, mount_type }: Login) => mount_type === 'userpass' && !/^\s|\s$|^\.\.?$|[/\u0130\u03f4\u1e9e\u2126\u212a\u212b]/.test(name)
