@@ -1,4 +1,5 @@
 import { type ReactNode, useState } from 'react'
+import type { PressEvent } from 'react-aria-components'
 import type { Confirmed } from '../api/permits'
 import { Button, type Look } from './Button'
 import { Dialog } from './Dialog'
@@ -40,7 +41,9 @@ export function Confirm({
   const shown = typed && visible(typed)
   const hint = shown?.includes(spaceMark) && `Type a space for each ${spaceMark}.`
 
-  const go = async () => {
+  const go = async ({ target }: PressEvent) => {
+    // A busy button is disabled and loses the focus, so Escape would no longer reach the dialog.
+    target.closest<HTMLElement>('[role=alertdialog]')?.focus({ preventScroll: true })
     setBusy(true)
     try {
       await run({} as Confirmed)

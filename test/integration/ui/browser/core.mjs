@@ -82,6 +82,7 @@ const parts = {
     ['lists: details and selection', folderList.selection],
     ['compare: few rights and concurrent changes', compare.guards],
     ['delete a folder: only what was counted', deleteFolder.onlyCounted],
+    ['delete a folder: checks again after a new sign-in', deleteFolder.newSignIn],
     ['a row keeps its input', secretValues.keepInput],
     ['row keys: no overwrite', rowKeys.guards],
     ['a replaced version is not deleted', secretValues.replacedVersion],

@@ -1,6 +1,6 @@
 // Deleting a folder deletes only the secrets that the dialog counted.
 import { confirm } from './confirmations.mjs'
-import { absent, api, both, button, enter, equal, eventually, expect, keys, tokenWith } from './lib.mjs'
+import { absent, api, both, button, enter, equal, eventually, expect, keys, signIn, tokenWith } from './lib.mjs'
 
 const dialog = (page) => page.getByRole('alertdialog')
 const put = (path) => api('POST', `razed/data/${path}`, { data: { key: 'value' } })
@@ -22,7 +22,7 @@ const withMount = (step) => async () => {
 }
 
 export const onlyCounted = withMount(async () => {
-  await Promise.all(['old', 'older/a', 'old/a', 'old/deep/b%20%231%20', 'old/edited', 'old/recreated', 'old/locked', 'old/hidden/c'].map(put))
+  await Promise.all(['old', 'older/a', 'old/a', 'old/deep/b%20%231%20', 'old/edited', 'old/labelled', 'old/recreated', 'old/locked', 'old/hidden/c'].map(put))
   const token = await tokenWith({
     'razed/metadata/*': ['list', 'read', 'delete'],
     'razed/metadata/old/locked': ['read'],
@@ -31,15 +31,16 @@ export const onlyCounted = withMount(async () => {
 
   const page = await enter(token, '/secrets/razed%2F/list/old/')
   await choose(page, 'Delete folder…')
-  await expect(dialog(page)).toContainText('This deletes 4 secrets with all versions and metadata. It cannot be undone.')
+  await expect(dialog(page)).toContainText('This deletes 5 secrets with all versions and metadata. It cannot be undone.')
   await expect(dialog(page)).toContainText(/not allowed to delete it:razed\/old\/locked.*not counted.*razed\/old\/hidden\//)
-  await expect(button(page, 'Delete 4 secrets'), 'before the name is typed').toBeDisabled()
+  await expect(button(page, 'Delete 5 secrets'), 'before the name is typed').toBeDisabled()
 
   await api('DELETE', 'razed/metadata/old/recreated')
   await Promise.all(['old/added', 'old/edited', 'old/recreated'].map(put))
-  await confirm(page, 'Delete 4 secrets', 'old')
-  await page.getByText('2 secrets deleted. Kept because of a change after the count: old/edited and 1 other.').waitFor()
-  equal(await scan('razed/metadata'), ['old', 'old/added', 'old/edited', 'old/hidden/c', 'old/locked', 'old/recreated', 'older/a'], 'what is left')
+  await api('POST', 'razed/metadata/old/labelled', { custom_metadata: { keep: 'yes' } })
+  await confirm(page, 'Delete 5 secrets', 'old')
+  await page.getByText('2 secrets deleted. Kept because of a change after the count: old/edited and 2 others.').waitFor()
+  equal(await scan('razed/metadata'), ['old', 'old/added', 'old/edited', 'old/hidden/c', 'old/labelled', 'old/locked', 'old/recreated', 'older/a'], 'what is left')
 })
 
 export const currentVersions = withMount(async () => {
@@ -73,7 +74,7 @@ export const currentVersions = withMount(async () => {
   equal(await scan('razed/metadata'), ['other'], 'what is left')
 })
 
-export const cancelled = withMount(async () => {
+const stopsOn = (stop) => withMount(async () => {
   await Promise.all(Array.from({ length: 10 }, (_, i) => put(`old/${i}`)))
   const page = await enter(keys.root, '/secrets/razed%2F/list/old/')
   await choose(page, 'Delete folder…')
@@ -82,12 +83,35 @@ export const cancelled = withMount(async () => {
   await page.route('**/v1/razed/metadata/old/*', (route) => route.request().method() === 'DELETE' ? held.push(route) : route.continue())
   await confirm(page, 'Delete 10 secrets', 'old')
   await eventually(() => held.length, 4, 'deletions in flight')
-  await button(page, 'Cancel').click()
+  await stop(page)
   await dialog(page).waitFor({ state: 'detached' })
 
   await Promise.all(held.map((route) => route.continue()))
   await page.getByText('Stopped. The remaining secrets are kept.').waitFor()
   equal((await scan('razed/metadata')).length, 6, 'secrets that are left')
+})
+
+export const cancelled = stopsOn((page) => button(page, 'Cancel').click())
+export const escaped = stopsOn((page) => page.keyboard.press('Escape'))
+
+/** The token expires between the check of a secret and its deletion, and someone writes it before the next sign-in. */
+export const newSignIn = withMount(async () => {
+  await put('old/a')
+  const token = await tokenWith({ 'razed/*': ['list', 'read', 'delete'] }, 'razed')
+  const page = await enter(token, '/secrets/razed%2F/list/old/')
+  await choose(page, 'Delete folder…')
+
+  const held = []
+  await page.route('**/v1/razed/metadata/old/a', (route) => route.request().method() === 'DELETE' && held.length === 0 ? held.push(route) : route.continue())
+  await confirm(page, 'Delete 1 secret', 'old')
+  await eventually(() => held.length, 1, 'deletions in flight')
+  await api('POST', 'auth/token/revoke', { token })
+  await put('old/a')
+  await held[0].continue()
+
+  await signIn(page, await tokenWith({ 'razed/*': ['list', 'read', 'delete'] }, 'razed'))
+  await page.getByText('0 secrets deleted. Kept because of a change after the count: old/a.').waitFor()
+  equal(await scan('razed/metadata'), ['old/a'], 'what is left')
 })
 
 export async function unversioned() {

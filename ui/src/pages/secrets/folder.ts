@@ -1,5 +1,6 @@
 import { list } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
+import { recheckAfterSignIn } from '../../api/recheck'
 import { at, type Kv, readSecret, removeAll } from './kv'
 import { checkMovable, checkSameExpiry, copySecret, exists, isCopy } from './transfer'
 
@@ -45,10 +46,12 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
   if (!move) return names.length
 
   await each('Checking', (source, target) => checkSameExpiry(kv, source, target))
-  await each('Deleting', async (source, target) => {
-    if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was being copied, so it was not deleted. Compare it with ${target}.`)
-    await removeAll(kv, source, move)
-  })
+  await each('Deleting', (source, target) =>
+    recheckAfterSignIn(async (token) => {
+      if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was being copied, so it was not deleted. Compare it with ${target}.`)
+      await removeAll(kv, source, move, token)
+    }),
+  )
   return names.length
 }
 

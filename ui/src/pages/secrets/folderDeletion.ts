@@ -5,6 +5,7 @@ import { isForbidden, isMissing } from '../../api/errors'
 import { limited } from '../../api/limit'
 import type { Confirmed } from '../../api/permits'
 import { allows, capabilities } from '../../api/queries'
+import { recheckAfterSignIn } from '../../api/recheck'
 import { at, isBadPath, isDeleted, type Kv, readCurrent, removeAll, removeLatest, same } from './kv'
 
 export interface FolderDeletion {
@@ -85,7 +86,8 @@ async function readState(kv: Kv, { path, source }: CountedSecret, signal: AbortS
   try {
     const { data } = await readIn('kv-v2', kv.mount, `metadata/${path}`, { signal })
     const current = data.versions[data.current_version]
-    return { identity: [data.created_time, data.current_version], isReadable: !!current && !current.destroyed && !isDeleted(current) }
+    const identity = [data.created_time, data.updated_time, data.current_version]
+    return { identity, isReadable: !!current && !current.destroyed && !isDeleted(current) }
   } catch (error) {
     if (!isMissing(error)) throw error
     return { isReadable: false }
@@ -139,7 +141,8 @@ export async function deleteCounted({ kv, permanent }: FolderDeletion, { secrets
   const changed: string[] = []
   let deleted = 0
 
-  await forEach(secrets, signal, async (secret) => {
+  async function checkAndDelete(secret: CountedSecret, token: string) {
+    signal.throwIfAborted()
     const now = await readState(kv, secret, signal)
     const isGone = !!now && isDone(now, permanent)
     if (!isGone && secret.state && now && hasChanged(secret.state, now)) {
@@ -147,8 +150,10 @@ export async function deleteCounted({ kv, permanent }: FolderDeletion, { secrets
       return
     }
 
-    if (!isGone) await remove(kv, secret.path, confirmed)
+    if (!isGone) await remove(kv, secret.path, confirmed, token)
     tell(++deleted, secrets.length)
-  })
+  }
+
+  await forEach(secrets, signal, (secret) => recheckAfterSignIn((token) => checkAndDelete(secret, token)))
   return changed.sort()
 }

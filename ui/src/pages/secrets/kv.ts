@@ -160,8 +160,8 @@ export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeco
 export const undelete = (kv: Kv, path: string, version: number) => writeIn('kv-v2', kv.mount, `undelete/${path}`, { versions: [String(version)] })
 export const removeVersion = (kv: Kv, action: 'delete' | 'destroy', path: string, version: number, confirmed: Confirmed) =>
   writeIn('kv-v2', kv.mount, `${action}/${path}`, { versions: [String(version)] }, confirmed)
-export const removeAll = (kv: Kv, path: string, confirmed: Confirmed) => remove(at.metadata(kv, path), confirmed)
-export const removeLatest = (kv: Kv, path: string, confirmed: Confirmed) => remove(at.data(kv, path), confirmed)
+export const removeAll = (kv: Kv, path: string, confirmed: Confirmed, token?: string) => remove(at.metadata(kv, path), confirmed, { token })
+export const removeLatest = (kv: Kv, path: string, confirmed: Confirmed, token?: string) => remove(at.data(kv, path), confirmed, { token })
 
 /** Whether a secret cannot have this path. */
 export const isBadPath = (path: string) => path.split('/').some((segment) => ['', '.', '..'].includes(segment))

@@ -1,5 +1,6 @@
 import { request, writeIn } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
+import { recheckAfterSignIn } from '../../api/recheck'
 import { ifFree, unlessForbidden } from '../../api/records'
 import { at, isDeleted, type Kv, type Metadata, readSecret, removeAll, same, writeSecret } from './kv'
 
@@ -30,10 +31,13 @@ export async function copySecret(kv: Kv, from: string, to: string) {
 export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Confirmed) {
   await checkMovable(kv, from)
   await copySecret(kv, from, to)
-  if (!(await isCopy(kv, from, to)))
-    throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
-  await checkSameExpiry(kv, from, to)
-  await removeAll(kv, from, confirmed)
+
+  await recheckAfterSignIn(async (token) => {
+    if (!(await isCopy(kv, from, to)))
+      throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
+    await checkSameExpiry(kv, from, to)
+    await removeAll(kv, from, confirmed, token)
+  })
 }
 
 /** A move must neither make an expiring version permanent, nor let a permanent one expire. `to` must be a copy of `from`. */

@@ -1,6 +1,7 @@
 import { request } from '../../api/client'
 import { ApiError, explain, isMissing } from '../../api/errors'
 import { allows, type Capability } from '../../api/queries'
+import { recheckAfterSignIn } from '../../api/recheck'
 import { session } from '../../api/session'
 import { at, type Data, type Kv, readCurrent, type Secret, same } from './kv'
 import { patch } from './merge'
@@ -44,7 +45,9 @@ export function planWrite({ kv, from, to, granted }: Update): { method: 'PATCH' 
 }
 
 /** Writes the update, or throws SecretChanged. It is safe to repeat. `signal` cancels the check, but not a write in flight. */
-export async function applyUpdate(update: Update, signal?: AbortSignal): Promise<void> {
+export const applyUpdate = (update: Update, signal?: AbortSignal) => recheckAfterSignIn((token) => checkAndWrite(update, token, signal))
+
+async function checkAndWrite(update: Update, token: string, signal?: AbortSignal): Promise<void> {
   const { kv, path, from, to } = update
   const write = planWrite(update)
   if (!write) throw new Error('Saving this value needs the update capability.')
@@ -55,19 +58,12 @@ export async function applyUpdate(update: Update, signal?: AbortSignal): Promise
   const isDeleted = !current.data && current.version > 0
   if (isDeleted || !same(current.data, from)) throw new SecretChanged(current)
 
-  // With an explicit token, the client does not resend the write after a new sign-in, when the check is stale.
-  const token = session.token()
   const namespaceSignal = session.signal()
   const body = kv.v2 ? { data: write.data, options: { cas: current.version } } : write.data
   try {
     await request(write.method, at.data(kv, path), { body, token })
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    if (error.tokenGone) {
-      await session.replaced(token)
-      namespaceSignal.throwIfAborted()
-      return applyUpdate(update, signal)
-    }
     if (error.status === 0 || error.status >= 500) throw new Error(`The change may or may not have been saved. It is safe to try again. ${explain(error).what}`)
     if (!error.conflict && !isMissing(error)) throw error
 
