@@ -150,8 +150,7 @@ export const ownValues = withMount('kv-v2', async () => {
   await dialog(page).waitFor({ state: 'detached' })
 
   await button(page, 'Add port in shop/prod/db').click()
-  await button(page, 'Its own value').click()
-  await value(page).fill('6432')
+  await value(page).fill('6432') // production gets its own value by default
   await button(page, 'Add value').click()
   await dialog(page).waitFor({ state: 'detached' })
   equal(await get('prod/db'), { password, port: 6432, theirs: '1' }, 'the secret with its own values')
@@ -166,6 +165,19 @@ export const ownValues = withMount('kv-v2', async () => {
     await dialog(page).getByText('changed after you compared it').waitFor()
   }
   equal(await get('prod/db'), { token: 'theirs' }, 'the concurrent write')
+})
+
+export const passwordInUrl = withMount('kv-v2', async () => {
+  await put('dev/db', { url: 'postgres://app:hush@dev/shop' })
+  await put('prod/db', { url: 'postgres://app:hush@prod/shop' })
+
+  const page = await enter(keys.root, folder)
+  await compareColumns(page, ['dev/', 'prod/'])
+  await page.getByText('It goes by key names and formats').waitFor()
+  await button(page, 'Replace url in shop/prod/db').click()
+  await dialog(page).getByText('replaces the whole value').waitFor()
+  await absent(dialog(page).getByRole('button', { name: /^Generate/ }), 'offers to generate a URL')
+  await both(page, 'compare-whole-value')
 })
 
 export const guards = withMount('kv-v2', async () => {
@@ -184,6 +196,10 @@ export const guards = withMount('kv-v2', async () => {
   await compareColumns(page, ['dev/', 'staging/', 'prod/'])
   await eventually(() => rows(page), ['db a | Present | Missing Add… | No access', 'db b | Missing | Present | No access'], 'the table')
   await page.getByText('Could not list shop/prod/.').waitFor()
+  await button(page, 'Gaps (2+)').waitFor()
+  await button(page, 'Shared passwords (?)').click()
+  await page.getByText('Unknown, because some secrets could not be read').waitFor()
+  await button(page, 'All (2)').click()
 
   await put('dev/db', { a: '2' })
   await expectRefusal(page, 'a', target, 'shop/dev/db')

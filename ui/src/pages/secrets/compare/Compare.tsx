@@ -89,7 +89,8 @@ function Results({ scope, layout }: { scope: Scope; layout: Layout }) {
 }
 
 function describeChecks(columns: string[]) {
-  if (separatesProduction(columns)) return 'Finds missing keys, and passwords that production shares. Values stay hidden.'
+  if (separatesProduction(columns))
+    return 'Finds missing keys, and passwords that production shares. It goes by key names and formats, so it can miss a password. Values stay hidden.'
   return 'Finds missing keys. Values stay hidden. To find shared passwords, compare one named prod with another environment.'
 }
 

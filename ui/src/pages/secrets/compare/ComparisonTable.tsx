@@ -53,12 +53,17 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
   const matches = rows.filter((row) => holds(`${row.secret} ${row.key ?? ''}`, foldForSearch(filter.trim())))
   const shown = matches.filter(views[view].includes)
 
+  // A secret that could not be read can hide a gap or a shared password.
+  const hasUnread = matches.some((row) => row.cells.some((cell) => cell.state === 'denied' || cell.state === 'failed'))
+  const isIncomplete = (name: View) => hasUnread && ['gaps', 'shared'].includes(name)
+  const empty = isIncomplete(view) ? 'Unknown, because some secrets could not be read' : views[matches.length === 0 ? 'all' : view].empty
+
   const offered: View[] = ['all', 'gaps']
   if (separatesProduction(scope.columns)) offered.push('shared')
   if (view === 'unknown' || rows.some(views.unknown.includes)) offered.push('unknown')
   const options = offered.map((value) => {
     const { label, includes } = views[value]
-    return { value, label: `${label} (${matches.filter(includes).length.toLocaleString('en')})` }
+    return { value, label: `${label} (${formatCount(matches.filter(includes).length, isIncomplete(value))})` }
   })
 
   const columns: Column<Row>[] = scope.columns.map((head, index) => ({
@@ -80,7 +85,7 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
         rows={shown.slice(0, limit)}
         id={(row) => row.id}
         columns={[{ head: 'Key', cell: (row) => <RowName row={row} /> }, ...columns]}
-        empty={<Empty icon="search" title={views[matches.length === 0 ? 'all' : view].empty} />}
+        empty={<Empty icon="search" title={empty} />}
       />
       {shown.length > limit && (
         <div className="browse-more">
@@ -92,6 +97,12 @@ export function ComparisonTable({ scope, comparison, busy, refresh }: Props) {
       {offer && <ValueDialog offer={offer} refresh={refresh} onClose={closeDialog} />}
     </div>
   )
+}
+
+function formatCount(count: number, isIncomplete: boolean) {
+  const text = count.toLocaleString('en')
+  if (!isIncomplete) return text
+  return count === 0 ? '?' : `${text}+`
 }
 
 function RowName({ row }: { row: Row }) {

@@ -9,8 +9,9 @@ import { visible } from '../../../kit/visible'
 import { Generate } from '../Generate'
 import { useUnmountSignal } from '../useUnmountSignal'
 import { decodeValue } from '../valueText'
+import { hasFormat } from './passwords'
 import type { SecretSet } from './read'
-import { type Cell, crossesProduction, type Row } from './rows'
+import { type Cell, crossesProduction, type Row, suggestsCopy } from './rows'
 import { copyValue, rebased, type Target, writeValue } from './write'
 
 /** A cell that needs a value, and the cells that it can be copied from. */
@@ -41,11 +42,13 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
   const { kv, key, reading } = target
   const replaces = cell.state === 'found'
 
-  const isPassword = row.cells.some((other) => other.isPassword)
-  const [mode, setMode] = useState<'own' | 'copy'>(isPassword || sources.length === 0 ? 'own' : 'copy')
+  const [mode, setMode] = useState<'own' | 'copy'>(suggestsCopy(row, cell, sources[0]) ? 'copy' : 'own')
   const [chosen, choose] = useState('0')
   const source = mode === 'copy' ? sources[Number(chosen)] : undefined
   const options = sources.map((option, index) => ({ value: String(index), label: kv.mount + option.reading.path }))
+
+  const examples = (replaces ? [cell] : row.cells.filter((other) => other.state === 'found')).map((other) => other.reading.data[key])
+  const mayGenerate = !examples.some(hasFormat)
 
   // A port that is a number in the other environments must not become a string here.
   const isJson = row.cells.every((other) => other.state !== 'found' || typeof other.reading.data[key] !== 'string')
@@ -96,8 +99,8 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
           <Select label="Copy from" options={options} value={chosen} onChange={choose} />
         ) : (
           <div className="compare-value">
-            <SecretArea label="Value" hint={isJson && 'Enter JSON. The other environments do not have a string here.'} value={text} onChange={setText} />
-            {!isJson && (
+            <SecretArea label="Value" hint={!mayGenerate && describeFormat(isJson, replaces)} value={text} onChange={setText} />
+            {mayGenerate && (
               <Generate label="Generate a value" onMake={setText}>
                 Generate
               </Generate>
@@ -116,6 +119,13 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
       </div>
     </Confirm>
   )
+}
+
+function describeFormat(isJson: boolean, replaces: boolean) {
+  const whole = replaces
+    ? 'What you enter replaces the whole value, not only a password in it.'
+    : 'Enter the whole value, in the format of the other environments.'
+  return isJson ? `${whole} It must be JSON.` : whole
 }
 
 function describeEffect({ reading }: Target, replaces: boolean) {

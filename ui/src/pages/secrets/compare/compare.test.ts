@@ -2,9 +2,9 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { parse } from '../../../api/json'
 import type { Data } from '../data'
 import { isProduction, suggestColumns, suggestLayout } from './columns'
-import { passwordIn } from './passwords'
+import { hasFormat, passwordsIn } from './passwords'
 import { batchSize, notStarted, type Reading, readBatch, readOne } from './read'
-import { rowsOf, sourcesFor } from './rows'
+import { rowsOf, sourcesFor, suggestsCopy } from './rows'
 import { copyValue, rebased, type Target } from './write'
 
 vi.mock('../../../api/session', () => ({ session: { token: () => 'token', namespace: () => '', signal: () => undefined } }))
@@ -56,12 +56,80 @@ test('recognizes production', () => {
 })
 
 test('tells passwords from settings', () => {
-  const passwords = ['password', 'PGPASSWORD', 'db.pass', 'apiKey', 'tls.key', 'SECRET_KEY_BASE', 'STRIPE_WEBHOOK', 'AWS_SECRET_ACCESS_KEY', 'token2']
-  const settings = ['port', 'user', 'host', 'AWS_ACCESS_KEY_ID', 'public_key', 'token_url', 'PASSWORD_MIN_LENGTH', 'keycloak', 'bypass', 'tls.crt', 'value']
-  expect([...passwords, ...settings].filter((key) => passwordIn('db', key, 'x'))).toEqual(passwords)
+  const passwords = [
+    'password',
+    'PGPASSWORD',
+    'db.pass',
+    'apiKey',
+    'tls.key',
+    'SECRET_KEY_BASE',
+    'STRIPE_WEBHOOK',
+    'AWS_SECRET_ACCESS_KEY',
+    'token2',
+    'secret_id',
+    'SLACK_WEBHOOK_URL',
+    '.dockerconfigjson',
+    'SMTP_AUTH',
+  ]
+  const settings = [
+    'port',
+    'user',
+    'host',
+    'AWS_ACCESS_KEY_ID',
+    'public_key',
+    'token_url',
+    'PASSWORD_MIN_LENGTH',
+    'keycloak',
+    'bypass',
+    'tls.crt',
+    'AUTH_PROVIDER',
+    'value',
+  ]
+  expect([...passwords, ...settings].filter((key) => passwordsIn('db', key, 'long enough').length > 0)).toEqual(passwords)
 
-  expect(passwordIn('mail/api-token', 'value', 'x')).toBe('x')
-  for (const value of ['', null, true, 'false']) expect(passwordIn('db', 'password', value)).toBeUndefined()
+  expect(passwordsIn('mail/password', 'value', 'x')).toEqual(['x'])
+  for (const value of ['', null, true, 'false']) expect(passwordsIn('db', 'password', value)).toEqual([])
+})
+
+test.each<[string, unknown, string[]]>([
+  ['url', 'jdbc:postgresql://db:5432/shop?password=pw&user=app', ['pw']],
+  ['connection', 'Server=x;Password=y', ['y']],
+  ['db', { host: 'db', login: { password: 'a b' } }, ['a b']],
+  ['config', '{"auths":{"ghcr.io":{"auth":"dXNlcjpwdw=="}}}', ['dXNlcjpwdw==']],
+  ['config', 'user: app\npassword: pw\n', ['pw']],
+  ['url', 'http://secret:8200/?sort_key=name', []],
+  ['MAX_TOKENS', 4096, []],
+  ['CACHE_KEY', 'v1', []],
+  ['key2', '2', []],
+])('%s = %j has the passwords %j', (key, value, passwords) => {
+  expect(passwordsIn('db', key, value)).toEqual(passwords)
+})
+
+test('a random string cannot replace a value with a format', () => {
+  const formatted = [
+    'postgres://app:pw@db/shop',
+    'https://hooks.example.com/T0',
+    'Server=x;Password=y',
+    '-----BEGIN PRIVATE KEY-----\nMC4C',
+    '{"a":1}',
+    'A'.repeat(200),
+    1234,
+  ]
+  expect([...formatted, 'hunter2', 'cGFzcw==', 'correct horse\n'].filter(hasFormat)).toEqual(formatted)
+})
+
+test.each([
+  ['dev', 'qa', true],
+  ['prod', 'dev', false],
+  ['dev', 'prod', false],
+  ['prod-eu', 'prod-us', false],
+])('suggests a copy from %s to %s: %s', (from, to, isSuggested) => {
+  const all = rowsOf({ name: 'db', readings: [found('{"mailer":"app:pw"}'), without('missing')] }, [from, to])
+  expect(all.flatMap((row) => row.cells.slice(1).map((cell) => suggestsCopy(row, cell, row.cells[0])))).toEqual([isSuggested])
+})
+
+test('sorts keys as the rows of a secret do', () => {
+  expect(rows(found('{"key10":1,"Zone":1}'), found('{"key2":1}')).map((row) => row.key)).toEqual(['key2', 'key10', 'Zone'])
 })
 
 test.each([

@@ -1,6 +1,6 @@
-import { same } from '../data'
+import { same, sortedKeys } from '../data'
 import { isProduction } from './columns'
-import { passwordIn } from './passwords'
+import { passwordsIn } from './passwords'
 import type { Reading, SecretSet } from './read'
 
 export interface Cell {
@@ -36,14 +36,14 @@ function cellsOf({ name, readings }: SecretSet, columns: string[], key: string |
     if (!Object.hasOwn(reading.data, key)) return { column, reading, state: 'missing' as const }
 
     const value = reading.data[key]
-    return { column, reading, state: reading.state, value, password: passwordIn(name, key, value) }
+    return { column, reading, state: reading.state, value, passwords: passwordsIn(name, key, value) }
   })
 
-  return entries.map(({ column, reading, state, value, password }) => {
-    const isPassword = password !== undefined
+  return entries.map(({ column, reading, state, value, passwords = [] }) => {
+    const isPassword = passwords.length > 0
     const others = value === undefined ? [] : entries.filter((other) => other.column !== column && other.value !== undefined)
     const equal = others.filter((other) => same(other.value, value))
-    const sharing = isPassword ? others.filter((other) => crossesProduction(column, other.column) && same(other.password, password)) : []
+    const sharing = others.filter((other) => crossesProduction(column, other.column) && passwords.some((password) => other.passwords?.includes(password)))
     return { column, reading, state, isPassword, equalTo: equal.map((other) => other.column), sharedWith: sharing.map((other) => other.column) }
   })
 }
@@ -63,9 +63,9 @@ function rowOf(secret: SecretSet, columns: string[], key?: string): Row {
 
 /** One row for each key that the secret has in any column. */
 export function rowsOf(secret: SecretSet, columns: string[]): Row[] {
-  const keys = new Set(secret.readings.flatMap((reading) => Object.keys(reading.data)))
-  if (keys.size === 0) return [rowOf(secret, columns)]
-  return [...keys].sort().map((key) => rowOf(secret, columns, key))
+  const keys = sortedKeys(Object.fromEntries(secret.readings.flatMap((reading) => Object.entries(reading.data))))
+  if (keys.length === 0) return [rowOf(secret, columns)]
+  return keys.map((key) => rowOf(secret, columns, key))
 }
 
 /** The cells whose value can fill a gap. The nearest on its left is first, as staging is for prod. */
@@ -75,4 +75,10 @@ export function sourcesFor({ key, cells }: Row, target: Cell): Cell[] {
   const index = cells.indexOf(target)
   const others = [...cells.slice(0, index).reverse(), ...cells.slice(index + 1)]
   return others.filter((cell) => cell.state === 'found')
+}
+
+/** Whether to suggest a copy for a gap. Never to or from production, because a password can go unrecognized. */
+export function suggestsCopy(row: Row, target: Cell, source: Cell | undefined) {
+  if (!source || row.cells.some((cell) => cell.isPassword)) return false
+  return !isProduction(source.column) && !isProduction(target.column)
 }
