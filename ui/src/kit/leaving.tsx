@@ -1,4 +1,4 @@
-import { useBlocker } from '@tanstack/react-router'
+import { type ShouldBlockFn, useBlocker } from '@tanstack/react-router'
 import { type ReactNode, useEffect, useInsertionEffect, useMemo, useState } from 'react'
 import { session } from '../api/session'
 import { Confirm } from './Confirm'
@@ -68,10 +68,15 @@ export const mayDiscard = () =>
 
 const blocker = { shouldBlockFn: async () => !(await mayLeave()), enableBeforeUnload: () => unsaved().length > 0 }
 
-/** Asks one question for every Unsaved and ShownOnce on the page. Render it once, outside all tabs. */
-export function LeaveGuard() {
+const blocksOtherPath: ShouldBlockFn = ({ current, next }) => current.pathname !== next.pathname && blocker.shouldBlockFn()
+
+/**
+ * Asks one question for every Unsaved and ShownOnce on the page. Render it once, outside all tabs.
+ * With `allowsSamePath`, the page must ask about a new fragment itself: the router would undo that by reloading.
+ */
+export function LeaveGuard({ allowsSamePath }: { allowsSamePath?: boolean }) {
   const [question, setQuestion] = useState<Question>()
-  useBlocker(blocker)
+  useBlocker(allowsSamePath ? { ...blocker, shouldBlockFn: blocksOtherPath } : blocker)
   useEffect(() => {
     showQuestion = setQuestion
     const onCopy = () => markSaved(String(getSelection()))

@@ -62,7 +62,7 @@ export const addAndRemove = withMount('2', async () => {
     const sent = watchWrites(page)
     await submitKey(page, '', 'value')
     await page.getByText('Enter a name for the key').waitFor()
-    await submitKey(page, 'PASSWORD=hunter2', '')
+    await submitKey(page, 'PASSWORD=hunter2', 'value')
     await page.getByText('would appear unhashed').waitFor()
     await both(page, 'row-add')
     equal(sent, [], 'writes of invalid keys')
@@ -131,4 +131,13 @@ export const generate = withMount('2', async () => {
   } finally {
     for (const name of ['rows-allowed', 'rows-denied']) await api('DELETE', `sys/policies/password/${name}`)
   }
+})
+
+export const lineEndings = withMount('2', async () => {
+  await put({ text: 'a\r\nb' })
+  const page = await enter(keys.root, secretPage)
+  await button(page, 'Edit text').click()
+  await valueField(page).fill('x\ny')
+  await page.keyboard.press('Enter')
+  await eventually(stored, { text: 'x\ny' }, 'the new value')
 })

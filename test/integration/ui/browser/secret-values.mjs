@@ -66,7 +66,12 @@ export const editInRow = withMount('2', async () => {
     await page.keyboard.press('Escape')
     await focused(button(page, 'Edit big'))
 
-    await editValue(page, 'pem', 'a\nc')
+    await button(page, 'Edit pem').click()
+    await button(page, 'Edit the current value').click()
+    await field(page, 'pem').fill('a\nc')
+    await button(page, 'Save').click()
+    await focused(button(page, 'Edit pem'))
+
     await editValue(page, 'port', '9007199254740995')
     const saved = await raw('GET')
     for (const pair of [...untouched, '"__proto__":"x\\n"', '"pem":"a\\r\\nc"', '"port":9007199254740995']) {

@@ -102,3 +102,26 @@ export async function recipient() {
     await api('DELETE', 'sys/namespaces/shares')
   }
 }
+
+export const secondLink = withMount('1', async () => {
+  async function linkTo(name) {
+    await api('POST', `rows/${name}`, { [name]: 'hush' })
+    const response = await fetch(`${nodes[0]}/v1/rows/${name}`, { headers: { 'X-Vault-Token': keys.root, 'X-Vault-Wrap-TTL': '60' } })
+    return `${nodes[0]}/ui/unwrap#${(await response.json()).wrap_info.token}`
+  }
+
+  const page = await open(await linkTo('first'))
+  await button(page, 'Open secret').click()
+  await page.getByText('first', { exact: true }).waitFor()
+
+  const second = await linkTo('second')
+  await page.goto(second)
+  await button(page, 'Cancel').click()
+  await expect(page).not.toHaveURL(/#/)
+  await page.getByText('first', { exact: true }).waitFor()
+
+  await page.goto(second)
+  await button(page, 'Continue').click()
+  await button(page, 'Open secret').click()
+  await page.getByText('second', { exact: true }).waitFor()
+})

@@ -4,11 +4,11 @@ import { type Envelope, request } from '../../api/client'
 import { ApiError } from '../../api/errors'
 import { stringify } from '../../api/json'
 import { Button, Note, Problem, SecretField, Toasts } from '../../kit'
-import { LeaveGuard, ShownOnce } from '../../kit/leaving'
+import { LeaveGuard, mayDiscard, ShownOnce } from '../../kit/leaving'
 import { useAct } from '../../kit/useAct'
 import { Front } from '../../shell/Front'
 import { asText, type Data } from './data'
-import { parseShareLink } from './shareLink'
+import { parseShareLink, sharedValues } from './shareLink'
 import { Values } from './Values'
 import './secrets.css'
 import '../../shell/shell.css'
@@ -21,7 +21,7 @@ export default function Unwrap() {
   // A second link in the same tab changes only the fragment, and loads no new page.
   useEffect(() => {
     if (!hash) return
-    setToken(hash)
+    void mayDiscard().then((confirmed) => confirmed && setToken(hash))
     history.replaceState(history.state, '', location.pathname + location.search) // not left in the history
   }, [hash])
 
@@ -29,7 +29,7 @@ export default function Unwrap() {
     <Front>
       <Shared key={token} token={token} />
       <Toasts />
-      <LeaveGuard />
+      <LeaveGuard allowsSamePath />
     </Front>
   )
 }
@@ -70,9 +70,7 @@ async function open(link: string): Promise<Data> {
 
   try {
     const response = await request<Envelope<Data>>('POST', 'sys/wrapping/unwrap', { ...parsed, body: {}, exact: true })
-    const inner = response.data ?? {}
-    const isVersioned = 'metadata' in inner && inner.data && typeof inner.data === 'object'
-    return isVersioned ? (inner.data as Data) : inner
+    return sharedValues(response.data ?? {})
   } catch (error) {
     throw error instanceof ApiError ? new Error(explainToRecipient(error)) : error
   }

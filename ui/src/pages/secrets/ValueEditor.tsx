@@ -46,7 +46,9 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
   const wasFocused = useRef(false)
   const hintId = useId()
 
-  const value = decodeValue(text, old.encoding)
+  // A string that replaces a hidden one is saved as typed, whatever line endings the old one had.
+  const encoding = hidesOld && typeof start[key] === 'string' ? 'plain' : old.encoding
+  const value = decodeValue(text, encoding)
   const update = withKey(base, key, value)
   const keepsOld = hidesOld && text === ''
   const isEdited = !keepsOld && text !== old.text
@@ -103,7 +105,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
   const submit = () => {
     if (keepsOld) return onClose()
 
-    const reason = isNew && newKeyProblem(start, key, text)
+    const reason = isNew && newKeyProblem(start, key)
     if (reason) return refuseKey(reason)
     if (value === undefined) return setInvalid('Enter JSON, such as 12, true or "text".')
 
@@ -194,7 +196,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
             <Button small isDisabled={busy} onPress={onClose}>
               Cancel
             </Button>
-            {old.encoding !== 'json' && !busy && (
+            {encoding !== 'json' && !busy && (
               <Generate label="Generate a value" onMake={fill}>
                 Generate
               </Generate>
@@ -206,7 +208,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
             )}
           </div>
           <p className="hint" id={hintId}>
-            {old.encoding === 'json' && 'This value is JSON. '}
+            {encoding === 'json' && 'This value is JSON. '}
             {hidesOld && 'An empty field keeps the current value. '}
             Enter saves. Shift+Enter adds a line.
           </p>

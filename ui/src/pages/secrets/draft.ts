@@ -1,6 +1,6 @@
 import { parse, stringify } from '../../api/json'
 import { asText, type Data } from './data'
-import { assignmentAdvice, isAssignment } from './newKey'
+import { assignmentAdvice } from './newKey'
 
 /** json: the value is a number, a list or the like, written as JSON. */
 export interface Row {
@@ -52,7 +52,7 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   const used = draft.rows.filter((r) => r.key !== '' || r.value !== '' || r.loadedKey === '')
   const unnamed = used.find((r) => r.key === '' && r.loadedKey !== '')
   if (unnamed) return { problem: 'A row has a value but no key. Enter a key or remove the row.' }
-  const line = draft.rows.findIndex((r) => r.key !== r.loadedKey && isAssignment(r.key, r.value))
+  const line = draft.rows.findIndex((r) => r.key !== r.loadedKey && r.key.includes('=') && r.value === '')
   if (line >= 0) return { problem: `Key ${line + 1} contains “=” and has no value. ${assignmentAdvice}` }
   const twice = used.find((r, i) => used.findIndex((o) => o.key === r.key) !== i)
   if (twice) return { problem: `The key “${twice.key}” exists twice.` }

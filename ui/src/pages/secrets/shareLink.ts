@@ -1,4 +1,5 @@
 import { namespacePath } from '../../api/namespace'
+import type { Data } from './data'
 
 /** The token is in the fragment, which a browser sends to no server. */
 export const shareLink = (address: string, token: string, namespace: string) =>
@@ -11,4 +12,14 @@ export function parseShareLink(text: string): { token: string; namespace?: strin
   if (!/^[!-~]+$/.test(token)) return undefined // a header could not carry it
 
   return url ? { token, namespace: namespacePath(url.searchParams.get('namespace') ?? '') } : { token }
+}
+
+/** The values in an unwrapped response. A KV 1 secret can have the keys data and metadata too, so only KV 2's exact shape is unpacked. */
+export function sharedValues(response: Data): Data {
+  const { data, metadata, ...others } = response
+  const isObject = (value: unknown): value is Data => typeof value === 'object' && value !== null
+  if (!isObject(data) || !isObject(metadata) || Object.keys(others).length > 0) return response
+
+  const isVersion = ['version', 'created_time', 'deletion_time', 'destroyed'].every((field) => field in metadata)
+  return isVersion ? data : response
 }
