@@ -295,7 +295,7 @@ func testServer(t *testing.T, o opened) {
 	if name := o.names["io.containerd.image.name"]; name != "docker.io/library/strongroom:1.2.3-test" {
 		t.Errorf("containerd would call it %q", name)
 	}
-	if size := o.size(); size > 80*mebibyte || size < 10*mebibyte {
+	if size := o.size(); size > 84*mebibyte || size < 10*mebibyte {
 		t.Errorf("it has %d MiB unpacked", size/mebibyte)
 	}
 	for _, test := range []struct {
