@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"math/big"
+	"regexp"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -22,15 +23,17 @@ func (k dsaKey) Type() string                        { return dsaKeyType }
 func (k dsaKey) Marshal() []byte                     { return k }
 func (k dsaKey) Verify([]byte, *ssh.Signature) error { return errors.ErrUnsupported }
 
+// dsaLine matches the only key in a .pub file, after any comments.
+var dsaLine = regexp.MustCompile(`^(?:#.*\n\s*)*ssh-dss[ \t]+(\S+).*$`)
+
 // parseDSAKey parses a line from a .pub file, or a bare base64-encoded key. It returns false for any other type of key.
 func parseDSAKey(text string) (dsaKey, bool) {
-	line := strings.TrimSpace(text)
-	fields := strings.Fields(strings.TrimPrefix(line, dsaKeyType))
-	if len(fields) == 0 || strings.Contains(line, "\n") {
-		return nil, false
+	encoded := strings.TrimSpace(text)
+	if match := dsaLine.FindStringSubmatch(encoded); match != nil {
+		encoded = match[1]
 	}
 
-	wire, err := base64.StdEncoding.DecodeString(fields[0])
+	wire, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {
 		return nil, false
 	}

@@ -27,7 +27,11 @@ func TestSignDSAKey(t *testing.T) {
 	key, _ := base64.StdEncoding.DecodeString(bareDSAKey)
 	numbers := bytes.TrimPrefix(key, wireString(dsaKeyType))
 
-	for _, text := range []string{bareDSAKey, "ssh-dss " + bareDSAKey + " ada@laptop\n"} {
+	for _, text := range []string{
+		bareDSAKey,
+		bareDSAKey[:64] + "\n" + bareDSAKey[64:],
+		"# old\nssh-dss " + bareDSAKey + " ada@laptop\n",
+	} {
 		kind, encoded, _ := strings.Cut(m.write("sign/web", body{"public_key": text})["signed_key"].(string), " ")
 		wire, _ := base64.StdEncoding.DecodeString(encoded)
 		if kind != dsaCertificateType || !bytes.HasPrefix(wire, wireString(kind)) || !bytes.Contains(wire, numbers) {
