@@ -58,6 +58,9 @@ func (l Listener) String() string {
 	if l.TLS.Disable {
 		mode = "disabled"
 	}
+	if l.isPublic() {
+		return fmt.Sprintf("public (addr: %q, public address: %q, tls: %q)", l.Address, l.PublicAddress, mode)
+	}
 	return fmt.Sprintf("tcp (addr: %q, cluster address: %q, max_request_duration: \"%s\", max_request_size: \"%d\", tls: %q)",
 		l.Address, l.ClusterAddress, l.MaxRequestDuration, l.MaxRequestSize, mode)
 }

@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"bytes"
 	"hash/maphash"
+	"net/http"
 	"net/netip"
 	"time"
 
@@ -17,8 +19,31 @@ const (
 	anonymousRate    = 2 << 10 // per second and source
 	anonymousBurst   = 2 << 20 // above the largest body that such a request may have
 	anonymousSources = 10      // how many sources can use their whole limit at once
-	recordOverhead   = 1 << 10 // what a request costs besides its URL and body
 )
+
+// These approximate the size of an audit record.
+const (
+	recordOverhead = 1 << 10
+	hashedValue    = 80
+	maxValues      = 256 // a request without a token that has more is recorded without them
+)
+
+// headCost estimates what the audit log records of a request besides its body. An audit device may record any header.
+func headCost(r *http.Request) int {
+	cost := recordOverhead + dataCost([]byte(r.RequestURI))
+	for _, values := range r.Header {
+		for _, value := range values {
+			cost += len(value)
+		}
+	}
+	return cost
+}
+
+// dataCost estimates what the audit log records of JSON, a form or a query.
+func dataCost(data []byte) int {
+	separators := bytes.Count(data, []byte(",")) + bytes.Count(data, []byte("&"))
+	return len(data) + hashedValue*min(separators, maxValues)
+}
 
 var errAnonymousLimit = engine.Errorf(engine.TooMany,
 	"too many requests without a valid token at the public address: wait a minute, and try again")
@@ -41,23 +66,27 @@ func newAnonymousLimit() *anonymousLimit {
 	return l
 }
 
-func (l *anonymousLimit) allow(client netip.Addr, bytes int) bool {
+func (l *anonymousLimit) allow(client netip.Addr, cost int) bool {
 	now := time.Now()
 	own := l.sources[maphash.Comparable(l.seed, cluster.Source(client))%uint64(len(l.sources))]
-	if !own.AllowN(now, bytes) {
+	if !own.AllowN(now, cost) {
 		return false
 	}
-	return l.total.AllowN(now, bytes)
+	return l.total.AllowN(now, cost)
 }
 
-// chargeAnonymous counts bytes of x against the limit, if x came to this public listener without a valid token.
-func (h *Handler) chargeAnonymous(x *exchange, bytes int) error {
-	isStatus := h.local[x.path] != nil && !isWrite(x.r.Method) // not audited
-	if h.anonymous == nil || isStatus || bytes == 0 || h.hasValidToken(x) {
+// chargeAnonymous counts a part of x against the limit, if x came to this public listener without a valid token.
+func (h *Handler) chargeAnonymous(x *exchange, cost func() int) error {
+	if h.anonymous == nil {
 		return nil
 	}
 
-	if !h.anonymous.allow(x.clientAddress().Addr(), bytes) {
+	isStatus := h.local[x.path] != nil && !isWrite(x.r.Method) // not audited
+	if isStatus || h.hasValidToken(x) {
+		return nil
+	}
+
+	if !h.anonymous.allow(x.clientAddress().Addr(), cost()) {
 		x.w.Header().Set("Retry-After", "60")
 		return errAnonymousLimit
 	}

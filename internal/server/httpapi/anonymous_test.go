@@ -22,6 +22,9 @@ func TestPublicListenerLimitsRequestsWithoutAToken(t *testing.T) {
 		r.RemoteAddr = source + ":1"
 		r.ContentLength = -1 // a client need not declare it
 		r.Header.Set("X-Vault-Token", token)
+		if path == "cubbyhole/agent" {
+			r.Header.Set("User-Agent", strings.Repeat("a", 60_000))
+		}
 
 		w := httptest.NewRecorder()
 		s.handler.ServeHTTP(w, r)
@@ -36,6 +39,8 @@ func TestPublicListenerLimitsRequestsWithoutAToken(t *testing.T) {
 		"192.0.2.1": {"", "PUT cubbyhole/a", large, 2},
 		"192.0.2.2": {"hvs.invalid", "GET cubbyhole/a", "", 3000},
 		"192.0.2.3": {"", "PUT sys/init", "{}", 3000},
+		"192.0.2.5": {"", "GET cubbyhole/agent", "", 50},
+		"192.0.2.6": {"", "PUT cubbyhole/values", `{"a":[` + strings.Repeat("1,", 250) + "1]}", 150},
 		"192.0.2.4": {"", "GET sys/storage/raft/snapshot", "", 3000},
 	} {
 		// Another source may share this one's limit, so only the upper bound is certain.
@@ -60,6 +65,6 @@ func TestPublicListenerLimitsRequestsWithoutAToken(t *testing.T) {
 		}
 	}
 	if served < 5 || served > 30 {
-		t.Errorf("%d of 100 other sources were served, want about 15", served)
+		t.Errorf("%d of 100 other sources were served, want about 10", served)
 	}
 }

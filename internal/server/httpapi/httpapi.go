@@ -211,7 +211,7 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 		writeJSON(w, http.StatusOK, h.node.Unsealer.Instance())
 		return
 	}
-	if err := cmp.Or(x.check(), h.checkSnapshotRef(x), h.chargeAnonymous(x, recordOverhead+len(r.RequestURI))); err != nil {
+	if err := cmp.Or(x.check(), h.checkSnapshotRef(x), h.chargeAnonymous(x, func() int { return headCost(r) })); err != nil {
 		h.respondError(w, x.id, err)
 		return
 	}
@@ -232,8 +232,8 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	}
 	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, readTimeout, func() sender { return h.senderOf(x) })
 	defer release()
-	if err == nil {
-		err = h.chargeAnonymous(x, len(body))
+	if err == nil && len(body) > 0 {
+		err = h.chargeAnonymous(x, func() int { return dataCost(body) })
 	}
 	if err == nil {
 		x.body, err = x.bodyAsJSON(body)
