@@ -90,6 +90,7 @@ export async function jwtAndCertRoles() {
     await fill(values)
     await both(page, `config-${at}`)
     await page.getByRole('button', { name: 'Save configuration' }).click()
+    await settled(page) // the toast may still be that of the previous method
     await page.getByText('Configuration saved').last().waitFor()
   }
   const create = async (at, one, values) => {

@@ -127,9 +127,10 @@ async function linksAndCommands() {
   await admin.getByRole('tab', { name: 'Use it' }).click()
   await expect(admin.getByRole('group', { name: 'HTTP API' })).toContainText(`${address}/v1/secret/data/wifi`)
 
-  await button(admin, 'Share once').click()
+  await button(admin, 'More about this secret').click()
+  await admin.getByRole('menuitem', { name: 'Share once' }).click()
   await button(admin, 'Create link').click()
-  const link = await admin.getByRole('group', { name: 'Link' }).innerText()
+  const link = await admin.getByLabel('Link', { exact: true }).innerText()
   check(link.startsWith(`${address}/ui/unwrap#`), 'the share link has another address')
 
   await elsewhere(laptop, link, async (page) => {

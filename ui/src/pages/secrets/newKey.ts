@@ -9,6 +9,6 @@ export const assignmentAdvice = 'Move the text after “=” to the value field.
 export function newKeyProblem(data: Data, key: string): string | undefined {
   if (key === '') return 'Enter a name for the key.'
   if (Object.hasOwn(data, key)) return keyExists
-  if (key.includes('=')) return assignmentAdvice
+  if (key.includes('=')) return `${assignmentAdvice} For a name with “=”, edit the whole secret.`
   return undefined
 }

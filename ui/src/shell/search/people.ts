@@ -40,8 +40,8 @@ export function usePeople(mounted: Mounts | undefined, enabled: boolean) {
   return { matching, withName, ownerOf, isLoading: granted.isLoading || listed.isLoading, failed: mayOpen && listed.isError }
 }
 
-const entityResult = ({ id, label }: { id: string; label: string }): Result => ({
+const entityResult = ({ id, label, aliases = [] }: Named & { label: string }): Result => ({
   text: label,
-  kind: 'person',
+  kind: aliases.length > 0 ? 'person' : 'entity',
   link: { to: '/identity/entity/$id', params: { id } },
 })

@@ -79,7 +79,7 @@ function PeopleTable({ rows }: { rows: Row[] }) {
         }
         columns={[
           { head: 'Name', cell: (row) => (row.user ? <UserName label={row.label} user={row.user} /> : <PersonName {...row} />) },
-          { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') },
+          { head: 'Signs in with', cell: (row) => row.logins.map(mountName).join(', ') || <span className="muted">no login</span> },
           { head: 'Groups', cell: (row) => !row.user && <GroupNames id={row.id} /> },
           { head: 'Access', cell: (row) => (row.user ? <AccessSummary person={row} /> : <EntityAccess {...row} />) },
           { head: 'Last sign-in', cell: (row) => (found.isPending ? <span className="muted">…</span> : <LastSignIn row={row} known={found.data} />) },

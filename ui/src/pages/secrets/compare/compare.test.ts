@@ -101,12 +101,16 @@ test.each<[string, unknown, string[]]>([
   ['MAX_TOKENS', 4096, []],
   ['CACHE_KEY', 'v1', []],
   ['key2', '2', []],
+  ['config', 'password: |\n  hunter2', []],
+  ['WP_SITE_PASSWORD', 'hunter2', ['hunter2']],
+  ['SECRETKEY', 'hunter2', ['hunter2']],
 ])('%s = %j has the passwords %j', (key, value, passwords) => {
   expect(passwordsIn('db', key, value)).toEqual(passwords)
 })
 
 test('a random string cannot replace a value with a format', () => {
   const formatted = [
+    'app:hunter2@tcp(db:3306)/shop',
     'postgres://app:pw@db/shop',
     'https://hooks.example.com/T0',
     'Server=x;Password=y',

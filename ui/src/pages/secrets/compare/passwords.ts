@@ -2,13 +2,13 @@
 import { asText } from '../data'
 
 /** A word that names a password. The long ones also end another word, as in PGPASSWORD. */
-const passwordWord = /(password|passwd|passphrase|secret|credential|\b(pass|pwd?|pin|salt|pepper|creds))s?\b/
+const passwordWord = /(password|passwd|passphrase|secret(key)?|credential|\b(pass|pwd?|pin|salt|pepper|creds))s?\b/
 
 /** A word that settings use too, as in CACHE_KEY=v1. It names a password only if the value is long enough for one. */
 const ambiguousWord = /(token|\b(api|private|access|master)?key|\bdsn|\bwebhook|\bdockerconfigjson|\bauth$)s?\b/
 const minAmbiguousLength = 8
 
-const publicWord = /\b(public|pub|publishable|site)\b/
+const publicWord = /\b(public|pub|publishable|site key)\b/
 
 /** A name that ends in one of these is about a secret, as in AWS_ACCESS_KEY_ID or token_ttl. */
 const settingWords = new Set(
@@ -39,7 +39,8 @@ function embeddedPasswords(text: string): string[] {
   const found = [...text.matchAll(urlPassword)].map(([, password = '']) => password)
   for (const [, name = '', quoted, bare = ''] of text.matchAll(pair)) {
     const value = quoted ?? bare
-    if (isPassword(name, value)) found.push(value)
+    const isSyntax = /^[$|>+-]+$/.test(value) // starts a variable, or a block in YAML
+    if (!isSyntax && isPassword(name, value)) found.push(value)
   }
   return found
 }
@@ -60,5 +61,5 @@ const maxPasswordLength = 128
 /** Whether a value has a format that a random string would break, as a URL, a connection string or a file has. */
 export function hasFormat(value: unknown) {
   if (typeof value !== 'string') return true
-  return value.length > maxPasswordLength || /^[{[]|:\/\/|\n./.test(value) || embeddedPasswords(value).length > 0
+  return value.length > maxPasswordLength || /^[{[]|:|\n./.test(value) || embeddedPasswords(value).length > 0
 }
