@@ -1,10 +1,10 @@
 package httpapi
 
 import (
-	"bytes"
 	"hash/maphash"
 	"net/http"
 	"net/netip"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -24,6 +24,7 @@ const (
 // These approximate the size of an audit record.
 const (
 	recordOverhead = 1 << 10
+	escapeOverhead = 5 // as in \u003c
 	hashedValue    = 80
 	maxValues      = 256 // a request without a token that has more is recorded without them
 )
@@ -33,7 +34,7 @@ func headCost(r *http.Request) int {
 	cost := recordOverhead + dataCost([]byte(r.RequestURI))
 	for _, values := range r.Header {
 		for _, value := range values {
-			cost += len(value)
+			cost += hashedValue + dataCost([]byte(value))
 		}
 	}
 	return cost
@@ -41,8 +42,18 @@ func headCost(r *http.Request) int {
 
 // dataCost estimates what the audit log records of JSON, a form or a query.
 func dataCost(data []byte) int {
-	separators := bytes.Count(data, []byte(",")) + bytes.Count(data, []byte("&"))
-	return len(data) + hashedValue*min(separators, maxValues)
+	var separators, escaped int
+	for _, b := range data {
+		if b == ',' || b == '&' {
+			separators++
+		}
+
+		isControl := b < ' ' && b != '\n'
+		if isControl || b > '~' || strings.IndexByte("<>&", b) >= 0 {
+			escaped++
+		}
+	}
+	return len(data) + escapeOverhead*escaped + hashedValue*min(separators, maxValues)
 }
 
 var errAnonymousLimit = engine.Errorf(engine.TooMany,

@@ -23,7 +23,7 @@ func TestPublicListenerLimitsRequestsWithoutAToken(t *testing.T) {
 		r.ContentLength = -1 // a client need not declare it
 		r.Header.Set("X-Vault-Token", token)
 		if path == "cubbyhole/agent" {
-			r.Header.Set("User-Agent", strings.Repeat("a", 60_000))
+			r.Header.Set("User-Agent", strings.Repeat("<", 10_000))
 		}
 
 		w := httptest.NewRecorder()
