@@ -101,6 +101,7 @@ test.each<[string, unknown, string[]]>([
   ['MAX_TOKENS', 4096, []],
   ['CACHE_KEY', 'v1', []],
   ['key2', '2', []],
+  ['config', "password: ''", []],
   ['config', 'password: |\n  hunter2', []],
   ['WP_SITE_PASSWORD', 'hunter2', ['hunter2']],
   ['SECRETKEY', 'hunter2', ['hunter2']],
@@ -110,6 +111,8 @@ test.each<[string, unknown, string[]]>([
 
 test('a random string cannot replace a value with a format', () => {
   const formatted = [
+    'host=db user=app',
+    'app@tcp(db)/shop',
     'app:hunter2@tcp(db:3306)/shop',
     'postgres://app:pw@db/shop',
     'https://hooks.example.com/T0',

@@ -39,7 +39,7 @@ function embeddedPasswords(text: string): string[] {
   const found = [...text.matchAll(urlPassword)].map(([, password = '']) => password)
   for (const [, name = '', quoted, bare = ''] of text.matchAll(pair)) {
     const value = quoted ?? bare
-    const isSyntax = /^[$|>+-]+$/.test(value) // starts a variable, or a block in YAML
+    const isSyntax = /^[$|>+'~-]+\d?$/.test(value) // a variable's start, or a block or an empty value in YAML
     if (!isSyntax && isPassword(name, value)) found.push(value)
   }
   return found
@@ -61,5 +61,5 @@ const maxPasswordLength = 128
 /** Whether a value has a format that a random string would break, as a URL, a connection string or a file has. */
 export function hasFormat(value: unknown) {
   if (typeof value !== 'string') return true
-  return value.length > maxPasswordLength || /^[{[]|:|\n./.test(value) || embeddedPasswords(value).length > 0
+  return value.length > maxPasswordLength || /^[{[]|[:(]|\w=\w|\n./.test(value) || embeddedPasswords(value).length > 0
 }
