@@ -52,7 +52,7 @@ func TestExport(t *testing.T) {
 	reader := old.token(oldRoot, "reader", `path "secret/*" { capabilities = ["read"] } path "sys/*" { capabilities = ["read"] }`)
 	withoutSudo := old.token(oldRoot, "almost", `path "sys/storage/export" { capabilities = ["update"] }`)
 
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func (s *sandbox) addFixtures(t *testing.T) {
 	check(t, os.WriteFile(functionsFile, functions, 0o600))
 	s.env = append(s.env, "BASH_ENV="+functionsFile)
 
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //lint:ignore SA1019 released commands take these keys
 	check(t, err)
 	s.env = append(s.env, "AGE_KEY="+identity.String(), "AGE_RECIPIENT="+identity.Recipient().String())
 

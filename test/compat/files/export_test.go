@@ -18,7 +18,7 @@ func export(r *run) {
 	r.write("secret/metadata/app", fields{"max_versions": 5, "custom_metadata": fields{"owner": "ops"}})
 	r.write("sys/policies/acl/reader", fields{"policy": `path "secret/*" { capabilities = ["read"] }`})
 
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //lint:ignore SA1019 released commands take these keys
 	r.check(err)
 	r.vault("operator", "export", "-age", identity.Recipient().String(), "all.age")
 	r.vault("operator", "export", "-unencrypted", "all.json")

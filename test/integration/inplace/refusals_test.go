@@ -127,7 +127,7 @@ func TestExportUsesTheTokenOfLogin(t *testing.T) {
 	s, n := onFile(t)
 	s.succeeds(n, importInPlace)
 	s.succeeds(n, "login "+s.vault.RootToken)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	s.must(err)
 	s.succeeds(n, "operator export -age "+key.Recipient().String()+" all.age")
 }

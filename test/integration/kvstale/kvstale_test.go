@@ -152,7 +152,7 @@ secret/app    expired    2020-01-31    expired at 2020-01-31T00:00:00Z
 		t.Errorf("after a recover and a read from the snapshot:\n%s", got)
 	}
 
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	f.noError(err)
 	key, export := filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "all.age")
 	f.noError(os.WriteFile(key, []byte(identity.String()), 0o600))
