@@ -195,6 +195,16 @@ func testWrongShare(t *testing.T, w *world) {
 	} else {
 		wrong[10] = 'B'
 	}
+
+	// Until the node has heard from the leader, the error also says that it may have missed a rekey.
+	poll.Until(t, "the node to catch up", func() bool {
+		var out []byte
+		for _, share := range []string{good[0], good[1], string(wrong)} {
+			out, _ = w.servers.Vault(t.Context(), n, "operator", "unseal", share).CombinedOutput() // the last one fails
+		}
+		return strings.HasSuffix(strings.TrimSpace(string(out)), "enter them again")
+	})
+
 	for _, share := range good[:2] {
 		if out, err := w.servers.Vault(t.Context(), n, "operator", "unseal", share).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
