@@ -102,7 +102,7 @@ function useCount(deletion: FolderDeletion) {
   return { count, checked, error }
 }
 
-/** What is deleted, and what is kept. It has thousands of paths, so it must not render again for each deleted secret. */
+/** Lists the secrets to delete and to keep. There can be thousands, so it must not render again after each deletion. */
 const Summary = memo(function Summary({ deletion, count }: { deletion: FolderDeletion; count: Count }) {
   const { kv, permanent } = deletion
   const paths = count.secrets.map((secret) => secret.path)

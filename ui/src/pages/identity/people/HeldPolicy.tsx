@@ -10,7 +10,7 @@ import { grantOf } from './grantOf'
 
 const mayBeGrant = (name: string) => levels.some((level) => name.startsWith(`${level}-`))
 
-/** What each policy grants, if it is from "Give access" and can be read. */
+/** Returns the grants of the readable policies that "Give access" created. */
 export function useGrantsOf(names: string[]) {
   const paths = names.filter(mayBeGrant).map(policyPath)
   const { data: granted } = useQuery({ ...capabilities(paths), enabled: paths.length > 0 })

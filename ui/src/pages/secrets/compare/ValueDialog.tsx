@@ -123,7 +123,7 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
 
 function describeFormat(isJson: boolean, replaces: boolean) {
   const whole = replaces
-    ? 'What you enter replaces the whole value, not only a password in it.'
+    ? 'Your input replaces the whole value, not only a password in it.'
     : 'Enter the whole value, in the format of the other environments.'
   return isJson ? `${whole} It must be JSON.` : whole
 }
