@@ -17,7 +17,7 @@ import (
 // A public listener therefore limits their bytes.
 const (
 	anonymousRate    = 2 << 10 // per second and source
-	anonymousBurst   = 2 << 20 // above the largest body that such a request may have
+	anonymousBurst   = 2 << 20 // several hundred logins
 	anonymousSources = 10      // how many sources can use their whole limit at once
 )
 

@@ -122,9 +122,7 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
 }
 
 function describeFormat(isJson: boolean, replaces: boolean) {
-  const whole = replaces
-    ? 'Your input replaces the whole value, not only a password in it.'
-    : 'Enter the whole value, in the format of the other environments.'
+  const whole = replaces ? 'Your input replaces the whole value, not only a password in it.' : 'Enter the whole value, in the format of the other environments.'
   return isJson ? `${whole} It must be JSON.` : whole
 }
 

@@ -112,6 +112,9 @@ test.each<[string, unknown, string[]]>([
 test('a random string cannot replace a value with a format', () => {
   const formatted = [
     'host=db user=app',
+    'host = db user = app',
+    'host=/run/postgresql',
+    'app@/shop',
     'app@tcp(db)/shop',
     'app:hunter2@tcp(db:3306)/shop',
     'postgres://app:pw@db/shop',

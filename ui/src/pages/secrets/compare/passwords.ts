@@ -61,5 +61,5 @@ const maxPasswordLength = 128
 /** Whether a value has a format that a random string would break, as a URL, a connection string or a file has. */
 export function hasFormat(value: unknown) {
   if (typeof value !== 'string') return true
-  return value.length > maxPasswordLength || /^[{[]|[:(]|\w=\w|\n./.test(value) || embeddedPasswords(value).length > 0
+  return value.length > maxPasswordLength || /^[{[]|[:(@]|=[^=\n]|\n./.test(value) || embeddedPasswords(value).length > 0
 }
