@@ -182,8 +182,9 @@ fmt: ## format the Go code
 generate: ## generate deep copies, CRDs and RBAC
 	go generate ./...
 
-bench: build ## measure speed against a bare net/http server, or against Vault with VAULT=FILE
-	go run ./test/bench $(if $(VAULT),-length 10s -vault "$(abspath $(VAULT))")
+# FSYNC=10ms slows the disk down, with FUSE. RTT=20ms sets the round-trip time between the nodes.
+bench: build ## measure speed against a bare net/http server, or against Vault with VAULT=FILE; FSYNC and RTT add delays
+	go run ./test/bench $(if $(VAULT),-length 10s -vault "$(abspath $(VAULT))") $(FSYNC:%=-fsync %) $(RTT:%=-rtt %)
 
 # SIMULATION_SEED=N sets the first seed. A run uses one core.
 simulation: ## simulate Raft clusters under overlapping faults for SIMULATION_MINUTES (10), and check their logs, data and reads

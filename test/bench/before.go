@@ -54,18 +54,21 @@ func (b *bench) measureBefore(ctx context.Context) ([]change, error) {
 		changes = append(changes, change{"Failover, mean milliseconds", downtimes[0], downtimes[1]})
 	}
 
-	for _, w := range workloads(b.review, &target{approle: appRoleLogin}) {
-		isCompared := w.name == "KV v2 read" || w.name == kvWrite
-		if !isCompared || !strings.Contains(w.name, b.only) {
+	for _, name := range versusWorkloads {
+		if !strings.Contains(name, b.only) {
 			continue
 		}
 
-		fmt.Fprintf(b.log, "bench: %s\n", w.name)
-		rates, err := b.meanRates(ctx, clusters, w)
+		fmt.Fprintf(b.log, "bench: %s\n", name)
+		found, err := b.compareInTurns(ctx, clusters, name)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", w.name, err)
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		changes = append(changes, change{w.name + ", per second", rates[0], rates[1]})
+		changes = append(changes, found...)
+
+		if err := b.saveVersusProfiles(ctx, clusters[0], name); err != nil {
+			return nil, fmt.Errorf("profile %s: %w", name, err)
+		}
 	}
 	return changes, nil
 }
@@ -90,27 +93,27 @@ func meanFailovers(ctx context.Context, clusters [2]*versusCluster) (means [2]fl
 	return means, err
 }
 
-func (b *bench) meanRates(ctx context.Context, clusters [2]*versusCluster, w workload) (means [2]float64, err error) {
+// compareInTurns returns the mean rate and CPU time of a workload.
+func (b *bench) compareInTurns(ctx context.Context, clusters [2]*versusCluster, workload string) ([]change, error) {
+	var rates, cpu [2]float64
 	for turn := range 2 * beforeTurns {
 		i := []int{0, 1, 1, 0}[turn%4]
-		active, err := clusters[i].Leader(ctx)
+		l, err := b.versusLoad(ctx, clusters[i], workload)
 		if err != nil {
-			return means, err
+			return nil, err
 		}
 
-		l := b.versusLoad(clusters[i], strings.TrimPrefix(active.Addr, "https://"), w)
 		l.warmup, l.length = b.length/20, b.length/4
-		result, err := l.run(ctx)
+		result, err := b.runAudited(ctx, clusters[i], l)
 		if err != nil {
-			return means, err
+			return nil, err
 		}
-
-		if err := clusters[i].checkAudited(result.Requests); err != nil {
-			return means, err
-		}
-		means[i] += result.Rate / beforeTurns
+		rates[i] += result.Rate / beforeTurns
+		cpu[i] += float64(result.CPU.Microseconds()) / beforeTurns
 	}
-	return means, nil
+
+	name := rowTitle(workload)
+	return []change{{name + ", per second", rates[0], rates[1]}, {name + ", CPU microseconds", cpu[0], cpu[1]}}, nil
 }
 
 // measureIdleBefore lets both versions idle at the same time, and sums the CPU time of each one's servers.

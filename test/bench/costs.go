@@ -20,7 +20,7 @@ type cost struct {
 }
 
 // priced are the workloads of the table of costs, in its order.
-var priced = []string{"KV v2 read", "LIST of 10,000 keys", uncachedList, "sys/health", changedList, kvWrite, "token create", "AppRole login", "transit encrypt 128 B", "PKI issue, EC P-256"}
+var priced = []string{kvRead, "LIST of 10,000 keys", uncachedList, "sys/health", changedList, kvWrite, "token create", appRole, kubeLogin, "transit encrypt 128 B", "PKI issue, EC P-256"}
 
 // turns is how often each side is measured: what else the machine does then meets all of them.
 const turns = 16
@@ -102,7 +102,7 @@ func (b *bench) inTurns(ctx context.Context, sides []*side) ([][]time.Duration, 
 			spent = append(spent, each)
 		}
 		for _, s := range sides {
-			if err := b.saveProfiles(ctx, s, i); err != nil {
+			if err := b.saveProfiles(ctx, s.servers, w.name+" "+s.name, s.sender(ctx, i, b.conns)); err != nil {
 				return nil, fmt.Errorf("profile %s: %w", w.name, err)
 			}
 		}

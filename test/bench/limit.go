@@ -35,6 +35,14 @@ type reviewer struct {
 	URL    string   `json:"url"`
 	CA     string   `json:"ca"`
 	Tokens []string `json:"tokens"`
+	pid    int
+}
+
+// startReviewer starts the mock API server, with a token for each of conns connections.
+func startReviewer(conns int) (r *reviewer, stop func(), err error) {
+	r = new(reviewer)
+	r.pid, stop, err = startChild(roleReview, fmt.Sprint(conns), r)
+	return r, stop, err
 }
 
 // serveLimit is the least that net/http can do: read the request, find the answer, write it with the headers the API has. It ends when in does.

@@ -30,6 +30,9 @@ type load struct {
 	signed   *orders                 // nil, or makes the requests instead
 	thenRead string                  // if set, the requests are logins, and each counts only after its token has read this path
 	cpu      func() (time.Duration, error)
+
+	pause   time.Duration  // before each request
+	observe func(interval) // if set, it gets each measured request, in its connection's goroutine
 }
 
 // figures are what a load found between the end of its warm-up and its own.
@@ -158,6 +161,7 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 		} else if request, err = l.signed.request(l.addr, nonce); err != nil {
 			return nil, sent, err
 		}
+		time.Sleep(l.pause)
 		measured := phase.Load() == measuring
 		start := time.Now()
 		var body []byte
@@ -167,10 +171,16 @@ func (l load) worker(ctx context.Context, i int, phase *atomic.Int32, answered f
 		if err != nil {
 			return nil, sent, err
 		}
-		if measured {
-			found = append(found, time.Since(start))
-			answered()
+		if !measured {
+			continue
 		}
+
+		end := time.Now()
+		found = append(found, end.Sub(start))
+		if l.observe != nil {
+			l.observe(interval{start, end})
+		}
+		answered()
 	}
 	return found, sent, nil
 }

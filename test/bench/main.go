@@ -3,7 +3,8 @@
 //
 //	go run ./test/bench            a Markdown table
 //	go run ./test/bench -vault FILE  Strongroom beside that Vault: requests, failover and memory; six minutes
-//	go run ./test/bench -before DIR  reads, writes and failover beside another version of Strongroom; five minutes
+//	go run ./test/bench -fsync 10ms -rtt 20ms  three nodes on a slow disk, a slow network, or both; two minutes
+//	go run ./test/bench -before DIR  reads, writes, logins and failover beside another version of Strongroom; five minutes
 //	go run ./test/bench -costs     the CPU time of common requests only, without and with audit; three minutes
 //	go run ./test/bench -writes    what a write costs on one node and on three, and where the time goes; a minute
 //	go run ./test/bench -growth N  what requests cost with N secrets, beside a tenth as much data
@@ -54,6 +55,7 @@ type options struct {
 	log    io.Writer
 
 	baselines
+	hardware
 	profiles string // folder that gets profiles; "": none
 
 	patience     int // performance_multiplier of servers at rest; 0: the default
@@ -83,9 +85,11 @@ func main() {
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
 	flag.IntVar(&o.conns, "connections", 0, "with -vault, -costs, -writes or -growth, the `number` of clients (default 64)")
 	flag.StringVar(&o.vault, "vault", "", "compare with this `binary` of Vault, on three nodes with TLS and audit")
+	flag.DurationVar(&o.fsync, "fsync", 0, "measure three nodes on a FUSE file system whose fsyncs take this long; -vault adds Vault")
+	flag.DurationVar(&o.roundTrip, "rtt", 0, "measure three nodes with this round-trip time between them; -vault adds Vault")
 	flag.StringVar(&o.only, "only", "", "measure only the requests whose `name` holds this")
 	flag.StringVar(&o.before, "before", "", "compare with the binaries of another version in this `directory`: on three nodes, or by -costs or -idle")
-	flag.StringVar(&o.profiles, "profiles", "", "with -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
+	flag.StringVar(&o.profiles, "profiles", "", "with -before, -costs, -writes or -growth, write a CPU and an allocation profile of each request to this `folder`")
 	flag.BoolVar(&o.elide, "elide", false, "set elide_list_responses on audit devices")
 	flag.BoolVar(&o.asJSON, "json", false, "print JSON instead of a table; durations are nanoseconds")
 	flag.Parse()
@@ -126,14 +130,15 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	if rep.SyncsPerS, err = syncRate(dir, time.Second); err != nil {
 		return err
 	}
-	var review reviewer
-	_, stopReview, err := startChild(roleReview, fmt.Sprint(most), &review)
+	review, stopReview, err := startReviewer(most)
 	if err != nil {
 		return err
 	}
 	defer stopReview()
-	b := &bench{options: o, review: &review, dir: dir}
+	b := &bench{options: o, review: review, dir: dir}
 	switch {
+	case o.hardware != hardware{}:
+		rep.Slow, err = b.measureSlow(ctx)
 	case o.vault != "":
 		rep.Versus, err = b.measureVersus(ctx)
 	case o.before != "" && o.idle:

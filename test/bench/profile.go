@@ -31,41 +31,65 @@ func (t *target) profile(ctx context.Context, kind string, length time.Duration)
 	return profile.Parse(answer.Body)
 }
 
-// profile sends workload i, and returns where the active node spent time and memory meanwhile.
-func (s *side) profile(ctx context.Context, i, conns int, length time.Duration) (cpu, allocs *profile.Profile, err error) {
+// profileDuring returns where the active node spends time and memory while send runs. send gets the length of the profile.
+func (t *target) profileDuring(ctx context.Context, length time.Duration, send func(time.Duration) error) (cpu, allocs *profile.Profile, err error) {
 	length = max(time.Second, length.Truncate(time.Second))
-	before, err := s.servers.profile(ctx, "allocs", length)
+	before, err := t.profile(ctx, "allocs", length)
 	if err != nil {
 		return nil, nil, err
 	}
-	loaded := make(chan error, 1)
-	go func() { loaded <- s.turn(ctx, i, conns, length) }()
-	cpu, err = s.servers.profile(ctx, "profile", length)
-	if err := errors.Join(err, <-loaded); err != nil {
+
+	sent := make(chan error, 1)
+	go func() { sent <- send(length) }()
+	cpu, err = t.profile(ctx, "profile", length)
+	if err := errors.Join(err, <-sent); err != nil {
 		return nil, nil, err
 	}
-	after, err := s.servers.profile(ctx, "allocs", length)
+
+	after, err := t.profile(ctx, "allocs", length)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	before.Scale(-1)
 	allocs, err = profile.Merge([]*profile.Profile{after, before})
 	return cpu, allocs, err
 }
 
-// saveProfiles writes the profiles of workload i on s, if the options name a folder for them.
-func (b *bench) saveProfiles(ctx context.Context, s *side, i int) error {
-	if b.profiles == "" || s.servers == nil {
+// sender returns a function that sends workload i, for profileDuring.
+func (s *side) sender(ctx context.Context, i, conns int) func(time.Duration) error {
+	return func(length time.Duration) error { return s.turn(ctx, i, conns, length) }
+}
+
+// saveVersusProfiles is saveProfiles for one of versusWorkloads.
+func (b *bench) saveVersusProfiles(ctx context.Context, c *versusCluster, workload string) error {
+	l, err := b.versusLoad(ctx, c, workload)
+	if err != nil {
+		return err
+	}
+
+	return b.saveProfiles(ctx, &target{Cluster: c.Cluster}, workload, func(length time.Duration) error {
+		l.warmup, l.length = 0, length
+		_, err := b.runAudited(ctx, c, l)
+		return err
+	})
+}
+
+// saveProfiles writes the profiles of t while send runs, if the options name a directory for them. t may be nil.
+func (b *bench) saveProfiles(ctx context.Context, t *target, title string, send func(time.Duration) error) error {
+	if b.profiles == "" || t == nil {
 		return nil
 	}
 	if err := os.MkdirAll(b.profiles, 0o755); err != nil {
 		return err
 	}
-	cpu, allocs, err := s.profile(ctx, i, b.conns, 3*b.length)
+
+	cpu, allocs, err := t.profileDuring(ctx, 3*b.length, send)
 	if err != nil {
 		return err
 	}
-	words := strings.FieldsFunc(s.workloads[i].name+" "+s.name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+
+	words := strings.FieldsFunc(title, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	name := filepath.Join(b.profiles, strings.ToLower(strings.Join(words, "-")))
 	return errors.Join(saveProfile(name+".cpu", cpu), saveProfile(name+".allocs", allocs))
 }

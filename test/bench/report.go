@@ -34,6 +34,7 @@ type report struct {
 	Writes []written `json:"writes,omitempty"`
 	Layers []layer   `json:"layers,omitempty"`
 
+	Slow    *slowRun `json:"slow,omitempty"`
 	Revoked *revoked `json:"revoked,omitempty"`
 	Backups *backups `json:"backups,omitempty"`
 
@@ -62,6 +63,9 @@ func (r report) markdown(w io.Writer) {
 		return
 	case len(r.Changes) > 0:
 		r.changes(w)
+		return
+	case r.Slow != nil:
+		r.slow(w)
 		return
 	case len(r.Versus) > 0:
 		r.versus(w)

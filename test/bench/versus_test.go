@@ -20,20 +20,20 @@ func TestVersus(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &log)
 	}
-	var review reviewer
-	_, stop, err := startChild(roleReview, "4", &review)
+	review, stop, err := startReviewer(4)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
-	b := &bench{review: &review, options: options{conns: 4, length: 5 * time.Millisecond, log: &log}}
+	b := &bench{review: review, options: options{conns: 4, length: 5 * time.Millisecond, log: &log}}
 	p := product{Name: "stand-in", binary: filepath.Join(binDir, "vault"), multiplier: 3}
 	if err := b.measureProduct(t.Context(), &p, t.TempDir(), 1); err != nil {
 		t.Fatalf("%v\n%s", err, &log)
 	}
-	report{Versus: []product{p}}.markdown(&out)
+	report{Cores: 2, Versus: []product{p}}.markdown(&out)
 	for _, row := range []string{`KV v2 read, per second \| [1-9]`, `AppRole login, p99 \| [1-9]`, `Failover.* \| [1-9]`,
-		`Kubernetes login and read, per second \| [1-9]`, `Memory after the load.* \| [1-9]\d* MiB \([1-9]`} {
+		`Kubernetes login and read, per second \| [1-9]`, `Memory after the load.* \| [1-9]\d* MiB \([1-9]`,
+		`Kubernetes login and read, CPU time \| [1-9].* \+ [1-9].* \+ [1-9]`, `Kubernetes login and read, ceiling \| [1-9]`} {
 		if !regexp.MustCompile(row).Match(out.Bytes()) {
 			t.Errorf("no row matches %q:\n%s", row, &out)
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -21,7 +22,10 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-const appRoleLogin = `{"role_id":"bench","secret_id":"bench-secret"}`
+const (
+	appRoleLogin = `{"role_id":"bench","secret_id":"bench-secret"}`
+	versusNodes  = 3
+)
 
 // versusCluster is three nodes of Strongroom or Vault, with the same configuration and data.
 type versusCluster struct {
@@ -29,23 +33,99 @@ type versusCluster struct {
 	tls      *tls.Config
 	token    string // may read and write secrets
 	auditLog string
+
+	disk   *slowDisk      // nil: the machine's own
+	relays []net.Listener // of each node's cluster port; nil: none
 }
 
-func startVersusCluster(ctx context.Context, p *product, dir string, log io.Writer, r *reviewer) (*versusCluster, error) {
+func startVersusCluster(ctx context.Context, p *product, dir string, log io.Writer, r *reviewer) (_ *versusCluster, err error) {
 	if err := errors.Join(os.MkdirAll(dir, 0o700), cluster.WriteCertificate(dir, "bench"), evictFromPageCache(p.binary)); err != nil {
 		return nil, err
 	}
-	options := cluster.Options{Nodes: 3, TLSDir: dir, Patience: p.multiplier, Stderr: log, Config: fmt.Sprintf("audit_directories = [%q]", dir)}
-	options.Wrap = func(_ int, command []string) []string { return append([]string{p.binary}, command[1:]...) }
-	started, err := cluster.Start(ctx, dir, options)
+
+	c := &versusCluster{auditLog: filepath.Join(dir, "audit.log")}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, c.Stop())
+		}
+	}()
+	if err := c.prepareHardware(dir, p.hardware); err != nil {
+		return nil, err
+	}
+
+	c.Cluster, err = cluster.Start(ctx, dir, cluster.Options{
+		Nodes:    versusNodes,
+		TLSDir:   dir,
+		Patience: p.multiplier,
+		Stderr:   log,
+		Config:   fmt.Sprintf("audit_directories = [%q]", dir),
+		Wrap:     func(i int, command []string) []string { return c.command(i, p.binary, command[1:]) },
+	})
 	if err != nil {
 		return nil, err
 	}
-	c := &versusCluster{Cluster: started, auditLog: filepath.Join(dir, "audit.log")}
-	if err := c.initialize(ctx, r); err != nil {
-		return nil, errors.Join(err, c.Stop())
+
+	for i, ln := range c.relays {
+		go relayWithDelay(ln, c.Nodes[i].ClusterAddr, p.roundTrip) // exits with Stop
 	}
-	return c, nil
+	return c, c.initialize(ctx, r)
+}
+
+// prepareHardware puts the nodes' data on a slow disk, and opens the ports of their relays, as far as h needs them.
+func (c *versusCluster) prepareHardware(dir string, h hardware) (err error) {
+	if h.roundTrip > 0 {
+		for range versusNodes {
+			ln, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				return err
+			}
+			c.relays = append(c.relays, ln)
+		}
+	}
+	if h.fsync == 0 {
+		return nil
+	}
+
+	c.disk, err = mountSlowDisk(filepath.Join(dir, "disk"), h.fsync)
+	if err != nil {
+		return err
+	}
+	for i := range versusNodes {
+		name := fmt.Sprint("vault-", i) // see cluster.Node.Data
+		home, data := filepath.Join(dir, name), filepath.Join(dir, "disk", name)
+		if err := errors.Join(os.Mkdir(home, 0o700), os.Mkdir(data, 0o700), os.Symlink(data, filepath.Join(home, "data"))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// command returns the command line of node i. If it has a relay, it advertises that to its peers.
+func (c *versusCluster) command(i int, binary string, args []string) []string {
+	command := append([]string{binary}, args...)
+	if c.relays == nil {
+		return command
+	}
+	return append([]string{"env", "VAULT_CLUSTER_ADDR=https://" + c.relays[i].Addr().String()}, command...)
+}
+
+// Stop stops the nodes, and then their disk and network.
+func (c *versusCluster) Stop() (err error) {
+	if c.Cluster != nil {
+		err = c.Cluster.Stop()
+	}
+	for _, ln := range c.relays {
+		err = errors.Join(err, ln.Close())
+	}
+	if c.disk != nil {
+		err = errors.Join(err, c.disk.unmount())
+	}
+	return err
+}
+
+// cpuTime returns the sum of all nodes.
+func (c *versusCluster) cpuTime() (time.Duration, error) {
+	return cpuTime(c.Nodes[0].PID(), c.Nodes[1].PID(), c.Nodes[2].PID())
 }
 
 // evictFromPageCache makes a binary start as after a reboot. The kernel maps a freshly linked one in larger pieces, which adds up to 9 MiB to VmRSS.

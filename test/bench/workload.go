@@ -64,13 +64,15 @@ func isWrite(w workload) bool { return w.name == kvWrite }
 
 const (
 	kubeLogin    = "Kubernetes login"
+	appRole      = "AppRole login"
+	kvRead       = "KV v2 read"
 	kvWrite      = "KV v2 write"
 	uncachedList = "LIST of 10,000 keys, not cached"
 	changedList  = "LIST of 10,000 keys, with the write that changed them"
 )
 
 // oneEntry are the workloads each of whose requests is one entry of Raft's log.
-var oneEntry = []string{kvWrite, "AppRole login", kubeLogin, "token create", "ACME order"}
+var oneEntry = []string{kvWrite, appRole, kubeLogin, "token create", "ACME order"}
 
 // auditedSuffix marks servers that record what they do, in their name.
 const auditedSuffix = ", one file audit device"
@@ -113,7 +115,7 @@ func workloads(r *reviewer, t *target) []workload {
 	plaintext, _ := json.Marshal(map[string]any{"plaintext": bytes.Repeat([]byte{'x'}, 128)}) // bytes become base64
 	longTurn := max(1, t.folder/16)                                                           // 16 connections read all of the long folder
 	return []workload{
-		{name: "KV v2 read", method: http.MethodGet, prefix: "secret/data/r", path: func(c, i int) string { return fmt.Sprintf("secret/data/r/%d", (c+i)%keysPerConn) }},
+		{name: kvRead, method: http.MethodGet, prefix: "secret/data/r", path: func(c, i int) string { return fmt.Sprintf("secret/data/r/%d", (c+i)%keysPerConn) }},
 		{name: "KV v2 read over 10,000", method: http.MethodGet, prefix: "secret/data/many", count: longTurn,
 			path: func(c, i int) string { return fmt.Sprintf("secret/data/many/customer-%05d", (c*longTurn+i)%t.folder) }},
 		{name: "token lookup-self", method: http.MethodGet, prefix: "auth/token/lookup-self", path: fixed("auth/token/lookup-self")},
@@ -128,7 +130,7 @@ func workloads(r *reviewer, t *target) []workload {
 		{name: kvWrite, method: http.MethodPost, prefix: "secret/data/w", path: func(c, i int) string { return fmt.Sprintf("secret/data/w/%d/%d", c, i) },
 			body: func(int) []byte { return secretBody }},
 		{name: "token create", method: http.MethodPost, prefix: "auth/token/create", path: fixed("auth/token/create"), body: func(int) []byte { return []byte(`{"policies":["bench"],"ttl":"1h"}`) }},
-		{name: "AppRole login", method: http.MethodPost, prefix: "auth/approle/login", path: fixed("auth/approle/login"), anon: true, body: func(int) []byte { return []byte(t.approle) }},
+		{name: appRole, method: http.MethodPost, prefix: "auth/approle/login", path: fixed("auth/approle/login"), anon: true, body: func(int) []byte { return []byte(t.approle) }},
 		{name: kubeLogin, method: http.MethodPost, prefix: "auth/kubernetes/login", path: fixed("auth/kubernetes/login"), anon: true,
 			body: func(conn int) []byte {
 				return fmt.Appendf(nil, `{"role":"bench","jwt":%q}`, r.Tokens[conn%len(r.Tokens)]) // a token for each connection: no two share a review

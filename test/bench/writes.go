@@ -55,7 +55,7 @@ func (b *bench) measureWrites(ctx context.Context) ([]written, []layer, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	cpu, _, err := sides[0].profile(ctx, 0, b.conns, 3*b.length)
+	cpu, _, err := targets[0].profileDuring(ctx, 3*b.length, sides[0].sender(ctx, 0, b.conns))
 	if err != nil {
 		return nil, nil, err
 	}
