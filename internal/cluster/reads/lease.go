@@ -17,32 +17,25 @@ import (
 // Raft's own lease is not enough, because it expires on a timer. A process that resumes from a pause would serve
 // stale reads to the requests queued in its sockets before that timer fires.
 type lease struct {
-	confirming chan struct{}                // full during a confirmation
-	confirmed  atomic.Pointer[confirmation] // the last one
+	confirming chan struct{}                          // full during a confirmation
+	confirmed  atomic.Pointer[raftstore.Confirmation] // the last one that a request asked for
 
 	// A leadership transfer skips the election timeout. Even after it failed, its target may get the message and start an election.
 	transfers       atomic.Int64  // in progress
 	invalidatedTerm atomic.Uint64 // the term when the last one returned; every read in that term is confirmed
 }
 
-type confirmation struct {
-	begun time.Time
-	term  uint64
-}
-
-// isValid reports whether the confirmation is of term, and younger than length by both clocks:
-// the monotonic clock stops while a VM is paused.
-func (l *lease) isValid(now time.Time, term uint64, length time.Duration) bool {
-	c := l.confirmed.Load()
-	if c == nil || c.term != term {
+// isValid reports whether c is of term, and younger than length by both clocks: the monotonic clock stops while a VM is paused.
+func (l *lease) isValid(c *raftstore.Confirmation, now time.Time, term uint64, length time.Duration) bool {
+	if c == nil || c.Term != term {
 		return false
 	}
 	if l.transfers.Load() > 0 || l.invalidatedTerm.Load() >= term {
 		return false
 	}
 
-	wall := now.Round(0).Sub(c.begun.Round(0)) // Round(0) strips the monotonic reading
-	return now.Sub(c.begun) < length && wall >= 0 && wall < length
+	wall := now.Round(0).Sub(c.Begun.Round(0)) // Round(0) strips the monotonic reading
+	return now.Sub(c.Begun) < length && wall >= 0 && wall < length
 }
 
 // invalidateThrough invalidates the leases of all terms up to term.
@@ -87,10 +80,16 @@ func (g *Guard) settledIndex(ctx context.Context) (uint64, error) {
 	return g.Store.Settled(ctx)
 }
 
+// hasLease reports whether the last write or the last confirmation is recent enough. A busy leader thus needs no extra entries.
+func (g *Guard) hasLease() bool {
+	written, confirmed := g.Store.LastWrite(), g.lease.confirmed.Load() // before the clock, or a newer one would seem to be in the future
+	now, term, length := time.Now(), g.Term(), raftstore.Lease(g.Heartbeat)
+	return g.lease.isValid(written, now, term, length) || g.lease.isValid(confirmed, now, term, length)
+}
+
 // ensureLease renews the lease if it has expired.
 func (g *Guard) ensureLease(ctx context.Context) error {
-	length := raftstore.Lease(g.Heartbeat)
-	if g.lease.isValid(time.Now(), g.Term(), length) {
+	if g.hasLease() {
 		return nil
 	}
 
@@ -101,11 +100,11 @@ func (g *Guard) ensureLease(ctx context.Context) error {
 		return fmt.Errorf("confirm leadership: %w: %w", storage.ErrNotLeader, context.Cause(ctx))
 	}
 
-	c := &confirmation{begun: time.Now(), term: g.Term()}
-	if g.lease.isValid(c.begun, c.term, length) { // another caller renewed it while this one waited
+	if g.hasLease() { // another caller renewed it while this one waited
 		return nil
 	}
 
+	c := &raftstore.Confirmation{Begun: time.Now(), Term: g.Term()}
 	if err := g.Store.Confirm(ctx); err != nil {
 		return err
 	}

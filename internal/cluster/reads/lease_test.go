@@ -13,28 +13,28 @@ func TestLeaseHolds(t *testing.T) {
 	now := time.Now()
 
 	var l lease
-	if l.isValid(now, term, length) {
+	if l.isValid(nil, now, term, length) {
 		t.Error("a lease without a confirmation is valid")
 	}
 
-	l.confirmed.Store(&confirmation{now, term})
+	c := &raftstore.Confirmation{Begun: now, Term: term}
 	for after, want := range map[time.Duration]bool{
 		0:            true,
 		length - 1:   true,
 		length:       false,
 		-time.Second: false, // a clock that was set back proves nothing
 	} {
-		if got := l.isValid(now.Add(after), term, length); got != want {
+		if got := l.isValid(c, now.Add(after), term, length); got != want {
 			t.Errorf("%s after the confirmation began: valid is %t, want %t", after, got, want)
 		}
 	}
 
-	if l.isValid(now, term+1, length) {
+	if l.isValid(c, now, term+1, length) {
 		t.Error("the lease is valid in a later term, in which this node may have voted for another")
 	}
 
 	l.transfers.Add(1)
-	if l.isValid(now, term, length) {
+	if l.isValid(c, now, term, length) {
 		t.Error("the lease is valid during a transfer")
 	}
 }
@@ -59,7 +59,7 @@ func TestNoLeaseAfterAFailedHandover(t *testing.T) {
 		if err := g.VerifyLeader(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if got := g.lease.isValid(time.Now(), g.Term(), time.Hour); got != want {
+		if got := g.lease.isValid(g.lease.confirmed.Load(), time.Now(), g.Term(), time.Hour); got != want {
 			t.Errorf("there is a lease: %t, want %t", got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
 // Store is this node's copy of the replicated state.
@@ -16,6 +17,8 @@ type Store interface {
 	Transfer(ctx context.Context, id string) error
 	// Confirm waits until a majority accepts an entry.
 	Confirm(ctx context.Context) error
+	// LastWrite returns nil before the first write.
+	LastWrite() *raftstore.Confirmation
 	// Settled waits until all committed entries are applied, and returns the index.
 	Settled(ctx context.Context) (uint64, error)
 	// Follows reports whether the state is known to be a prefix of that leader's history.

@@ -4,11 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
+
+// Confirmation says that a majority has accepted an entry which this node created after Begun, and that this node has applied it.
+// It proves nothing once this node's term is no longer Term.
+type Confirmation struct {
+	Begun time.Time
+	Term  uint64
+}
+
+// LastWrite returns the Confirmation that this node's last successful write amounts to, or nil.
+func (s *Store) LastWrite() *Confirmation { return s.proposals.lastWrite.Load() }
 
 // Confirm returns nil if this node led at some moment of the call, with a state that held everything acknowledged until then: a majority has
 // accepted an entry of its term that did not exist before. Raft's own VerifyLeader would also count answers that were under way before the call,

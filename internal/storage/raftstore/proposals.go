@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
@@ -33,6 +34,7 @@ type proposals struct {
 	waiters      atomic.Int64        // writes that wait for inflight
 	waitingBytes atomic.Int64        // the bytes of their entries
 	groups       groups
+	lastWrite    atomic.Pointer[Confirmation]
 }
 
 // proposal is an entry that waits for its outcome.
@@ -130,6 +132,7 @@ func (one *proposal) result(err error) (uint64, error) {
 
 // commit applies a group through Raft, and delivers each proposal's outcome.
 func (p *proposals) commit(group []*proposal) {
+	confirmation := &Confirmation{Begun: time.Now(), Term: p.peer.raft.CurrentTerm()}
 	futures := make([]raft.ApplyFuture, len(group))
 	for i, one := range group {
 		futures[i] = p.peer.raft.Apply(one.entry, 0)
@@ -145,10 +148,16 @@ func (p *proposals) commit(group []*proposal) {
 
 		err, _ = futures[i].Response().(error) // the state machine's result
 		one.index = futures[i].Index()
-		if err == nil && one.applied != nil {
+		if err != nil {
+			one.done <- err
+			continue
+		}
+
+		p.lastWrite.Store(confirmation)
+		if one.applied != nil {
 			one.applied(one.index)
 		}
-		one.done <- err
+		one.done <- nil
 	}
 }
 

@@ -90,10 +90,7 @@ func TestLeaderWithoutAWritableQuorum(t *testing.T) {
 
 func TestElectionOnSlowDisks(t *testing.T) {
 	scenario(t, func(t *testing.T, s *simulation, leader *simProcess) {
-		for _, n := range s.nodes {
-			n.delay.Store(int64(600 * ms))
-		}
-
+		s.delayDisks(600 * ms)
 		s.nodes[leader.id].stop()
 		s.awaitLeader(t)
 		s.nodes[leader.id].mustStart(t)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/observe/health"
+	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -89,6 +90,21 @@ func TestOneOfThreeCannotWrite(t *testing.T) {
 				s.cure(kind, broken)
 			})
 		}
+	})
+}
+
+// An idle leader confirms its lease with a log entry before it starts the write. Raft needs no fsync for that, but without
+// this one the write itself would meet the broken volume, and fail with an unknown outcome.
+func TestFirstWriteAfterAPauseFailsOver(t *testing.T) {
+	forEachFault(t, func(t *testing.T, kind health.Kind) {
+		s := newSite(t, 3, "")
+		active := s.Nodes[0]
+		s.breakVolume(active, kind)
+		broken := time.Now()
+		poll.Until(t, "the lease has expired", func() bool { return time.Since(broken) > raftstore.Lease(0) })
+
+		s.want(active, "PUT", "secret/b", `{"k":"new"}`, 204, "")
+		s.want(s.Nodes[1], "GET", "secret/b", "", 200, "new")
 	})
 }
 
