@@ -253,19 +253,19 @@ func TestNoTokenTwice(t *testing.T) {
 	if err := loser.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
 		t.Errorf("two concurrent tokens with one ID: %v", err)
 	}
-	spec.Custom = ""
-	for _, spec.Raw = range []string{"", "another"} {
-		tx, meanwhile := storage.Begin(store), storage.Begin(store)
-		made, _, _, err := s.Issue(t.Context(), tx, spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		meanwhile.Put(s.recordKey(made.ID), []byte("{}"))
-		if err := meanwhile.Commit(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := tx.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
-			t.Errorf("%q made while another was: %v", spec.Raw, err)
-		}
+
+	spec.Custom, spec.Raw = "", "another"
+	tx, meanwhile := storage.Begin(store), storage.Begin(store)
+	made, _, _, err := s.Issue(t.Context(), tx, spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	meanwhile.Put(s.recordKey(made.ID), []byte("{}"))
+	if err := meanwhile.Commit(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := tx.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
+		t.Errorf("two concurrent root tokens with one value: %v", err)
 	}
 }
