@@ -2,9 +2,11 @@ package kubernetes
 
 import (
 	"crypto"
-	"encoding/json"
+	"encoding/base64"
+	"encoding/json/v2"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -24,56 +26,86 @@ const (
 type claims struct {
 	jwt.Claims
 	account
-	token *jwt.JSONWebToken
-	text  string // the whole
+	header header
+	text   string // the whole token
+}
+
+type header struct {
+	Algorithm jose.SignatureAlgorithm `json:"alg"`
+	KeyID     string                  `json:"kid"`
+}
+
+// payload has the claims of a bound service account token, and those of a Secret's legacy token.
+type payload struct {
+	jwt.Claims
+	Bound *struct {
+		Namespace      string `json:"namespace"`
+		ServiceAccount struct {
+			Name string `json:"name"`
+			UID  string `json:"uid"`
+		} `json:"serviceaccount"`
+	} `json:"kubernetes.io"`
+	Namespace any `json:"kubernetes.io/serviceaccount/namespace"`
+	Name      any `json:"kubernetes.io/serviceaccount/service-account.name"`
+	UID       any `json:"kubernetes.io/serviceaccount/service-account.uid"`
 }
 
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// parseClaims decodes a bound service account token, or the legacy token of a Secret. It verifies nothing.
+// parseClaims decodes a service account token. It verifies nothing, and so avoids go-jose's parser, which is much slower.
 func parseClaims(text string) (*claims, error) {
 	if len(text) > maxJWT {
 		return nil, errors.New("the token is too long")
 	}
-	token, err := jwt.ParseSigned(text, algorithms)
+	parts := strings.Split(text, ".")
+	if len(parts) != 3 {
+		return nil, errors.New("the token does not have three parts")
+	}
+
+	c := &claims{text: text}
+	if err := decodePart(parts[0], &c.header); err != nil {
+		return nil, err
+	}
+	if !slices.Contains(algorithms, c.header.Algorithm) {
+		return nil, errors.New("the token is not signed with a private key")
+	}
+
+	var p payload
+	if err := decodePart(parts[1], &p); err != nil {
+		return nil, err
+	}
+
+	var err error
+	c.Claims = p.Claims
+	c.account, err = p.account()
+	return c, err
+}
+
+func decodePart(part string, out any) error {
+	decoded, err := base64.RawURLEncoding.DecodeString(part)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var raw struct {
-		jwt.Claims
-		Bound     json.RawMessage `json:"kubernetes.io"`
-		Namespace any             `json:"kubernetes.io/serviceaccount/namespace"`
-		Name      any             `json:"kubernetes.io/serviceaccount/service-account.name"`
-		UID       any             `json:"kubernetes.io/serviceaccount/service-account.uid"`
-	}
-	if err := token.UnsafeClaimsWithoutVerification(&raw); err != nil {
-		return nil, err
-	}
-	c := &claims{Claims: raw.Claims, token: token, text: text}
-	if raw.Bound != nil {
-		var bound struct {
-			Namespace      string
-			ServiceAccount struct{ Name, UID string }
-		}
-		if err := json.Unmarshal(raw.Bound, &bound); err != nil {
-			return nil, err
-		}
-		c.account = account{bound.Namespace, bound.ServiceAccount.Name, bound.ServiceAccount.UID}
+	return json.Unmarshal(decoded, out)
+}
+
+// account falls back on the subject, which has no UID.
+func (p *payload) account() (a account, err error) {
+	if p.Bound != nil {
+		a = account{p.Bound.Namespace, p.Bound.ServiceAccount.Name, p.Bound.ServiceAccount.UID}
 	} else {
-		c.Namespace, _ = raw.Namespace.(string)
-		c.Name, _ = raw.Name.(string)
-		c.UID, _ = raw.UID.(string)
+		a.Namespace, _ = p.Namespace.(string)
+		a.Name, _ = p.Name.(string)
+		a.UID, _ = p.UID.(string)
 	}
-	if c.Namespace == "" || c.Name == "" {
-		a, err := kube.ParseUsername(c.Subject)
-		if err != nil {
-			return nil, err
-		}
-		c.account = account{Namespace: a.Namespace, Name: a.Name}
+	if a.Namespace != "" && a.Name != "" {
+		return a, nil
 	}
-	return c, nil
+
+	subject, err := kube.ParseUsername(p.Subject)
+	return account{Namespace: subject.Namespace, Name: subject.Name}, err
 }
 
 // check refuses what the API server would refuse too, and what the role would
@@ -104,4 +136,7 @@ func (c *claims) check(conf *config, r *role, now time.Time) error {
 	return nil
 }
 
-func (c *claims) signedBy(key crypto.PublicKey) bool { return c.token.Claims(key) == nil }
+func (c *claims) signedBy(key crypto.PublicKey) bool {
+	token, err := jwt.ParseSigned(c.text, algorithms)
+	return err == nil && token.Claims(key) == nil
+}

@@ -1,12 +1,20 @@
 package kubernetes
 
 import (
+	"encoding/base64"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-jose/go-jose/v4/jwt"
+
 	"github.com/strongroom/strongroom/engine"
 )
+
+func encodeToken(header, payload string) string {
+	return base64.RawURLEncoding.EncodeToString([]byte(header)) + "." + base64.RawURLEncoding.EncodeToString([]byte(payload)) + ".AAAA"
+}
 
 func TestParseClaims(t *testing.T) {
 	s := newSigner(t)
@@ -30,6 +38,10 @@ func TestParseClaims(t *testing.T) {
 		"too much":      s.sign(t, object{"sub": "system:serviceaccount:ns:a:b"}),
 		"wrong type":    s.sign(t, object{"kubernetes.io": "text", "sub": "system:serviceaccount:ns:sa"}),
 		"too long":      s.sign(t, object{"sub": "system:serviceaccount:ns:sa", "x": strings.Repeat("x", maxJWT)}),
+		"shared secret": encodeToken(`{"alg":"HS256"}`, `{"sub":"system:serviceaccount:ns:sa"}`),
+		"two subjects":  encodeToken(`{"alg":"ES256"}`, `{"sub":"system:serviceaccount:ns:sa","sub":"system:serviceaccount:ns:other"}`),
+		"trailing data": encodeToken(`{"alg":"ES256"}`, `{"sub":"system:serviceaccount:ns:sa"}{}`),
+		"four parts":    s.token(t, "ns", "sa", nil) + ".AAAA",
 		"not an object": "eyJhbGciOiJFUzI1NiJ9.WyJhIl0.AAAA",
 	} {
 		if c, err := parseClaims(text); err == nil {
@@ -91,6 +103,15 @@ func FuzzClaims(f *testing.F) {
 		if c.Namespace == "" || c.Name == "" {
 			t.Errorf("%q: nobody's token was taken", text)
 		}
+
+		// go-jose checks the signature, so it must see the same claims.
+		var signed jwt.Claims
+		token, err := jwt.ParseSigned(text, algorithms)
+		isParsed := err == nil && token.UnsafeClaimsWithoutVerification(&signed) == nil
+		if isParsed && !reflect.DeepEqual(signed, c.Claims) {
+			t.Errorf("%q: got %+v, but go-jose has %+v", text, c.Claims, signed)
+		}
+
 		_ = c.check(&config{}, &role{Names: []string{"*"}, Namespaces: []string{"*"}, Audience: "x"}, time.Now())
 	})
 }

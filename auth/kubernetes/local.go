@@ -55,7 +55,7 @@ func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *cl
 			return account{}, err
 		}
 		for _, k := range set.Keys {
-			if len(c.token.Headers) == 1 && k.KeyID == c.token.Headers[0].KeyID && k.IsPublic() && c.signedBy(k.Key) {
+			if k.KeyID == c.header.KeyID && k.IsPublic() && c.signedBy(k.Key) {
 				return c.account, nil
 			}
 		}
