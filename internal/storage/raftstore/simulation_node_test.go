@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -151,7 +153,7 @@ func (p *simProcess) beforeSomeWrite(hook func()) {
 	}
 }
 
-// simLogger adds each line to the trace, and may pause there.
+// simLogger adds each line to the trace, and may pause at those of Raft.
 type simLogger struct {
 	hclog.Logger
 	process *simProcess
@@ -166,7 +168,12 @@ func (l simLogger) log(msg string, args []any) {
 	if !l.process.crashed.Load() {
 		l.process.sim.history.trace("%s: %s %v", l.process.id, msg, args)
 	}
-	l.process.pause()
+
+	// Our own code may log under a mutex, and a goroutine that waited for that would stop the bubble's clock.
+	_, caller, _, _ := runtime.Caller(2)
+	if strings.Contains(caller, "/hashicorp/raft@") || strings.HasSuffix(caller, "/raftlogger.go") {
+		l.process.pause()
+	}
 }
 
 // simLog gives the real log the timing of a disk. It sleeps outside the real log's mutexes, which would stop the bubble's clock.
