@@ -214,7 +214,7 @@ func (e *Engine) Reconcile(ctx context.Context, request reconcile.Request) (reco
 		e.memory.wake(request.NamespacedName)
 		ctx = vaultclient.Since(ctx, at)
 	}
-	run := &syncRun{Engine: e, request: request, resource: resource, before: before, started: time.Now(), woken: woken, limits: newSyncLimits(e.memory, resource)}
+	run := &syncRun{Engine: e, request: request, resource: resource, before: before, started: time.Now(), limits: newSyncLimits(e.memory, resource)}
 	var err error
 	run.spec, err = e.Kind.Spec(resource)
 	if err == nil {

@@ -30,6 +30,8 @@ type remembered struct {
 	print uint64
 	due   time.Time
 	key   target.Key
+	// upToDate is set by a successful sync, and cleared when the resource is woken.
+	upToDate bool
 }
 
 func newMemory() *memory {
@@ -103,7 +105,7 @@ func (m *memory) synced(resource Object, due time.Duration, key target.Key) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	name := types.NamespacedName{Namespace: resource.GetNamespace(), Name: resource.GetName()}
-	m.each[name] = &remembered{print: print(resource), due: time.Now().Add(due), key: key}
+	m.each[name] = &remembered{print: print(resource), due: time.Now().Add(due), key: key, upToDate: true}
 }
 
 // wake makes the next look at a resource a real one.
@@ -112,7 +114,17 @@ func (m *memory) wake(name types.NamespacedName) {
 	defer m.mu.Unlock()
 	if known := m.each[name]; known != nil {
 		known.due = time.Time{}
+		known.upToDate = false
 	}
+}
+
+// isUpToDate reports whether this process has synced a resource, and has had no reason to expect a change since.
+// It stays false while the sync for an event fails, so that the retry does not pass for a poll.
+func (m *memory) isUpToDate(name types.NamespacedName) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	known := m.each[name]
+	return known != nil && known.upToDate
 }
 
 // key is the key of the target's MAC when the target itself is gone.

@@ -7,7 +7,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -146,4 +145,40 @@ func TestRestAfterAStartWithEvents(t *testing.T) {
 			t.Fatalf("it rests for %s", wait)
 		}
 	}
+}
+
+// If a poll finds a new version, the operator stops relying on events for that path. No other sync may pass for a poll.
+func TestUpToDateOnlyAfterASuccessfulSync(t *testing.T) {
+	l := newLab(t)
+	name := types.NamespacedName{Namespace: "giver", Name: "vs"}
+	check := func(when string, want bool) {
+		t.Helper()
+		if got := l.engine.memory.isUpToDate(name); got != want {
+			t.Errorf("%s: up to date is %t, want %t", when, got, want)
+		}
+	}
+
+	l.edit(func(vs *v1beta1.VaultSecret) { vs.Spec.Target.NamespaceSelector = nil })
+	l.well()
+	check("after a sync", true)
+
+	l.engine.memory = newMemory()
+	l.well()
+	check("after a restart, which postpones the first sync", false)
+
+	l.engine.memory.wake(name)
+	l.well()
+	check("after the first sync", true)
+
+	l.engine.memory.wake(name)
+	l.edit(func(vs *v1beta1.VaultSecret) { vs.Spec.Target.Name = "other" })
+	l.dead = true
+	if err := l.sync(); err == nil {
+		t.Fatal("the sync succeeded without an API server")
+	}
+	check("after an event whose sync failed", false)
+
+	l.dead = false
+	l.well()
+	check("after the retry", true)
 }

@@ -26,7 +26,6 @@ type syncRun struct {
 	resource Object
 	before   Object // resource as stored in the API server
 	started  time.Time
-	woken    bool // by an event, or because a server or login recovered
 	spec     Spec
 	edited   bool // the spec changed since the last successful sync
 	known    knownTarget
@@ -196,7 +195,7 @@ func (r *syncRun) subscribeToEvents(content *Content) {
 
 	// If only a poll finds a new version, its event was missed.
 	expectedEvent := hasEvents && status.Updates == v1beta1.UpdatesEvents
-	isPoll := !r.woken && !r.edited
+	isPoll := r.memory.isUpToDate(r.request.NamespacedName) && !r.edited
 	isNewVersion := status.SourcePath == content.Path && status.SecretVersion != "" && status.SecretVersion != content.Version
 	if expectedEvent && isPoll && isNewVersion {
 		r.Watcher.Missed(r.request, r.started)
