@@ -33,6 +33,7 @@ var (
 	helmSet        = binarySet{"helm", "Helm", source.compileHelm}
 	addonSet       = binarySet{"addons", "CoreDNS and kubenode", source.compileAddons}
 	storeDriverSet = binarySet{"secrets-store", "the Secrets Store CSI driver", source.compileStoreDriver}
+	kineSet        = binarySet{"kine", "Kine", source.compileKine}
 )
 
 // build returns the set's directory in the user's cache, and compiles it on first use.
@@ -63,6 +64,7 @@ type source struct {
 	helm     string   // version of Helm, such as v3.21.4
 	key      string   // changes with any file that is compiled
 	unshared []string // prefixes of packages that the product does not import
+	cgo      bool
 }
 
 const helmModule = "helm.sh/helm/v3"
@@ -140,6 +142,9 @@ func (s source) goBuild(ctx context.Context, progress io.Writer, ldflags, out st
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), gobuild.Env(gobuild.NoInlining(s.unshared...)...)...)
+	if s.cgo {
+		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
+	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = 5 * time.Second
 	stderr, err := cmd.StderrPipe()

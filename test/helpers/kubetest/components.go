@@ -2,6 +2,7 @@ package kubetest
 
 import (
 	"net/netip"
+	"os"
 	"strconv"
 )
 
@@ -15,6 +16,7 @@ type site struct {
 	services string   // CIDR of the Services' addresses
 	enter    []string // command line that enters its network namespace; none for the machine's own
 	nodes    bool     // whether there are nodes
+	kine     string   // path of Kine's binary, if it replaces etcd
 }
 
 // firstService is the address of the Service of the API itself.
@@ -31,8 +33,13 @@ func (s site) apiServerArgs() []string {
 		"--service-account-issuer=" + issuer, "--service-account-key-file=pki/service-account.pub",
 		"--service-account-signing-key-file=pki/service-account.key",
 		"--service-account-extend-token-expiration=false", // a token lives as long as asked for, not a year
+	}
+	if s.kine == "" {
 		// Streaming lists need progress notifications, which conda-forge's etcd lacks. Without this, some watches fail.
-		"--feature-gates=WatchList=false",
+		args = append(args, "--feature-gates=WatchList=false")
+	}
+	if interval := os.Getenv(CompactionVariable); interval != "" {
+		args = append(args, "--etcd-compaction-interval="+interval)
 	}
 	if !s.nodes {
 		return append(args, "--endpoint-reconciler-type=none") // a loopback address is not a valid endpoint

@@ -73,7 +73,12 @@ func StartFrom(ctx context.Context, binDir, dir string) (*ControlPlane, error) {
 	if err := gobuild.TrackSources(); err != nil {
 		return nil, err
 	}
-	cp := &ControlPlane{BinDir: binDir}
+	kine, err := selectedKine(ctx, os.Stderr)
+	if err != nil {
+		return nil, err
+	}
+
+	cp := &ControlPlane{BinDir: binDir, site: site{kine: kine}}
 	ctx, cancel := context.WithTimeoutCause(ctx, clusterStartLimit, fmt.Errorf("not ready within %v", clusterStartLimit))
 	defer cancel()
 	if err := cp.startOnLoopback(ctx, dir); err != nil {
@@ -116,10 +121,8 @@ func (cp *ControlPlane) prepare(dir string) (err error) {
 
 // start starts the components at cp.site, each after the previous one is ready.
 func (cp *ControlPlane) start(ctx context.Context, etcdMembers int) error {
-	for member := range etcdMembers {
-		if err := cp.run(etcdArgs(member, etcdMembers)); err != nil {
-			return err
-		}
+	if err := cp.startDatastore(etcdMembers); err != nil {
+		return err
 	}
 	if err := cp.makeCredentials(); err != nil {
 		return err
@@ -133,6 +136,20 @@ func (cp *ControlPlane) start(ctx context.Context, etcdMembers int) error {
 		return fmt.Errorf("waiting for etcd: %w", err)
 	}
 	return cp.startKubernetes(ctx)
+}
+
+// startDatastore starts etcd, or Kine in its place.
+func (cp *ControlPlane) startDatastore(etcdMembers int) error {
+	if cp.site.kine != "" {
+		return cp.runBinary(cp.site.kine, kineArgs())
+	}
+
+	for member := range etcdMembers {
+		if err := cp.run(etcdArgs(member, etcdMembers)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // startKubernetes starts the components that depend on etcd.
@@ -202,11 +219,14 @@ func (cp *ControlPlane) client(name string, subject pkix.Name) error {
 
 // run starts a component, given its name and arguments.
 func (cp *ControlPlane) run(component []string) error {
-	name, program := component[0], filepath.Join(cp.BinDir, component[0])
-	line := append(slices.Clone(cp.site.enter), append([]string{program}, component[1:]...)...)
+	return cp.runBinary(filepath.Join(cp.BinDir, component[0]), component[1:])
+}
+
+func (cp *ControlPlane) runBinary(path string, args []string) error {
+	line := slices.Concat(cp.site.enter, []string{path}, args)
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Dir, cmd.SysProcAttr = cp.dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	p, err := cp.startProcess(name, cmd)
+	p, err := cp.startProcess(filepath.Base(path), cmd)
 	if err == nil {
 		cp.running = append(cp.running, p)
 	}
@@ -250,6 +270,7 @@ func (cp *ControlPlane) RestartControllers() error {
 }
 
 // RestartAPIServer kills the API server and starts it anew, and returns once it is ready.
+// It also restarts Kine, because K3s runs both in one process.
 func (cp *ControlPlane) RestartAPIServer(ctx context.Context) error {
 	at := slices.IndexFunc(cp.running, func(p *process) bool { return p.name == "kube-apiserver" })
 	if at < 0 {
@@ -257,6 +278,12 @@ func (cp *ControlPlane) RestartAPIServer(ctx context.Context) error {
 	}
 	cp.running[at].stop()
 	cp.running = slices.Delete(cp.running, at, at+1)
+	if cp.site.kine != "" {
+		if err := cp.restartKine(); err != nil {
+			return err
+		}
+	}
+
 	if err := cp.run(cp.site.apiServerArgs()); err != nil {
 		return err
 	}
