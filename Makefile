@@ -136,7 +136,7 @@ test-release: export STRONGROOM_RACE = all
 test-release: test-all test-extra ## run make test-all, then the tests with other projects, more race tests, fuzzing, simulation, lifecycle and chaos
 
 test-extra: need-root
-	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle chaos
+	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle chaos kine
 
 test-race-extra:
 	@.ci/race race-extra $(SUITE_TAGS) $(filter-out $(RACE_CORE) $(RACE_SUITE),$(CONCURRENT))
@@ -200,6 +200,13 @@ lifecycle: ## run random administrative actions for LIFECYCLE_MINUTES (10), and 
 
 soak: ## run the operator under faults for SOAK_MINUTES (10), and check every revision of every Secret
 	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -tags faults -count=1 -timeout 0 -v ./test/integration/soak
+
+# The soak test gets frequent compactions. IDLE_MINUTES (11) covers two of the operator's status updates.
+kine: export STRONGROOM_TEST_KINE = 1
+kine: need-root ## test the operator on K3s' datastore, Kine with SQLite, and count what an idle installation writes there
+	@$(WITH_TOOLS) go test -count=1 -timeout 30m ./operator
+	STRONGROOM_TEST_COMPACTION=10s SOAK_MINUTES=$${SOAK_MINUTES:-3} go test -tags faults,release -count=1 -timeout 0 -v ./test/integration/soak
+	IDLE_MINUTES=$${IDLE_MINUTES:-11} go test -tags release -count=1 -timeout 0 -v ./test/integration/idle
 
 # Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
 export TERRAFORM_PROVIDER := $(abspath $(PROVIDER))

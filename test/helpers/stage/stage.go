@@ -45,11 +45,12 @@ type Stage struct {
 	Operator *cluster.Process // nil until StartOperator
 	// Address is where the operator finds the server, HOST:PORT; a proxy may stand there.
 	Address string
+	// OperatorKubeconfig is the path of the kubeconfig with which the operator starts. Its cluster is named "cluster".
+	OperatorKubeconfig string
 
-	dir        string
-	metrics    string // URL
-	kubeconfig string // the operator's
-	wrap       func(command []string) []string
+	dir     string
+	metrics string // URL
+	wrap    func(command []string) []string
 
 	releasePorts []func()
 }
@@ -59,6 +60,8 @@ type Options struct {
 	Servers int // 0: one
 	// Wrap is the command line that runs a server or the operator, made of the plain one. It must become that by exec.
 	Wrap func(command []string) []string
+	// Configure may change the servers' options. It is called when the control plane is ready.
+	Configure func(*kubetest.ControlPlane, *cluster.Options)
 }
 
 // Start starts control plane and server, which keep their files in dir. The server has a KV engine v2 at secret/, and
@@ -72,18 +75,22 @@ func StartWith(ctx context.Context, dir string, stderr io.Writer, o Options) (*S
 	if o.Wrap == nil {
 		o.Wrap = func(command []string) []string { return command }
 	}
+	if o.Configure == nil {
+		o.Configure = func(*kubetest.ControlPlane, *cluster.Options) {}
+	}
 	s := &Stage{dir: dir, wrap: o.Wrap}
 	servers := cluster.Options{Nodes: o.Servers, Stderr: stderr, Log: "warn", Wrap: func(_ int, command []string) []string { return o.Wrap(command) }}
-	if err := s.start(ctx, servers); err != nil {
+	if err := s.start(ctx, servers, o.Configure); err != nil {
 		return nil, errors.Join(fmt.Errorf("stage: %w", err), s.Stop())
 	}
 	return s, nil
 }
 
-func (s *Stage) start(ctx context.Context, servers cluster.Options) (err error) {
+func (s *Stage) start(ctx context.Context, servers cluster.Options, configure func(*kubetest.ControlPlane, *cluster.Options)) (err error) {
 	if s.Plane, err = kubetest.Start(ctx, filepath.Join(s.dir, "kubernetes")); err != nil {
 		return err
 	}
+	configure(s.Plane, &servers)
 	if s.Servers, err = cluster.Start(ctx, filepath.Join(s.dir, "servers"), servers); err != nil {
 		return err
 	}
@@ -140,8 +147,8 @@ func (s *Stage) install(ctx context.Context) error {
 	config.AuthInfos["operator"] = &clientcmdapi.AuthInfo{Token: strings.TrimSpace(token)}
 	config.Contexts["operator"] = &clientcmdapi.Context{Cluster: "cluster", AuthInfo: "operator"}
 	config.CurrentContext = "operator"
-	s.kubeconfig = filepath.Join(s.dir, "operator.kubeconfig")
-	if err := clientcmd.WriteToFile(*config, s.kubeconfig); err != nil {
+	s.OperatorKubeconfig = filepath.Join(s.dir, "operator.kubeconfig")
+	if err := clientcmd.WriteToFile(*config, s.OperatorKubeconfig); err != nil {
 		return err
 	}
 	return s.Plane.RestartControllers() // so that it collects what the new kinds own
@@ -206,7 +213,7 @@ func (s *Stage) StartOperator(args ...string) error {
 	address := fmt.Sprint("127.0.0.1:", port)
 	s.metrics = "http://" + address + "/metrics"
 	command := s.wrap(append([]string{
-		filepath.Join(s.Servers.BinDir, "strongroom-operator"), "--kubeconfig=" + s.kubeconfig, "--resolve=" + ServerName + "=" + s.Address, "--operator-namespace=" + home,
+		filepath.Join(s.Servers.BinDir, "strongroom-operator"), "--kubeconfig=" + s.OperatorKubeconfig, "--resolve=" + ServerName + "=" + s.Address, "--operator-namespace=" + home,
 		"--log-format=text", "--metrics-bind-address=" + address, "--health-probe-bind-address=0",
 	}, args...))
 	cmd := exec.Command(command[0], command[1:]...)
