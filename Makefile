@@ -133,10 +133,10 @@ test-rest: need-root
 
 test-release: export STRONGROOM_UI_AXE = all
 test-release: export STRONGROOM_RACE = all
-test-release: test-all test-extra ## run make test-all, then the tests with other projects, more race tests, fuzzing, simulation, lifecycle and chaos
+test-release: test-all test-extra ## run make test-all, then the tests with other projects, more race tests, fuzzing, simulation, lifecycle, arm64 and chaos
 
 test-extra: need-root
-	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle chaos
+	@$(WITH_TOOLS) CHAOS_CLOCKS=1 $(MAKE) $(EACH) test-race-extra test-release-tag compare-developer compare-agent fuzz simulation lifecycle arm64 chaos
 
 test-race-extra:
 	@.ci/race race-extra $(SUITE_TAGS) $(filter-out $(RACE_CORE) $(RACE_SUITE),$(CONCURRENT))
@@ -197,6 +197,10 @@ chaos: ## inject faults into a busy cluster for CHAOS_MINUTES (10), and check wh
 # LIFECYCLE_SEED=N alone repeats one run. test/integration/lifecycle/main_test.go lists the other variables.
 lifecycle: ## run random administrative actions for LIFECYCLE_MINUTES (10), and check that none loses keys or a backup
 	LIFECYCLE_MINUTES=$${LIFECYCLE_MINUTES:-$(if $(LIFECYCLE_SEED),0,10)} go test -tags integration -count=1 -timeout 0 -v ./test/integration/lifecycle
+
+# RUN=pi4 or RUN=pi5 emulates only that Raspberry Pi.
+arm64: ## run the walkthrough and the data of releases on the arm64 binaries, under qemu-user; needs root to install it
+	go run ./test/arm64 $(RUN)
 
 soak: ## run the operator under faults for SOAK_MINUTES (10), and check every revision of every Secret
 	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -tags faults -count=1 -timeout 0 -v ./test/integration/soak
