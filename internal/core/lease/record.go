@@ -154,15 +154,18 @@ func queues(ctx context.Context, store storage.Store, kind string) ([]MountQueue
 	var out []MountQueue
 	names, err := storage.Begin(store).View(duePrefix).List(ctx, "", kind, 0)
 	for _, name := range names {
-		rest, found := strings.CutPrefix(strings.TrimSuffix(name, "/"), kind)
-		if !found {
-			break
-		}
-		if mount, ns, ok := strings.Cut(rest, ":"); ok {
-			out = append(out, MountQueue{kind + rest, mount, ns})
+		if q, ok := parseQueue(strings.TrimSuffix(name, "/"), kind); ok {
+			out = append(out, q)
 		}
 	}
 	return out, err
+}
+
+// parseQueue reports whether name is that of a mount's queue of this kind.
+func parseQueue(name, kind string) (MountQueue, bool) {
+	rest, isOfKind := strings.CutPrefix(name, kind)
+	mount, ns, isOfMount := strings.Cut(rest, ":")
+	return MountQueue{name, mount, ns}, isOfKind && isOfMount
 }
 
 // Queue yields the items of all leases of a mount, the first that ends before the others.

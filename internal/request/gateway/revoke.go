@@ -67,7 +67,7 @@ func NewLeaseRevoker(
 	}
 
 	r.stopped, r.stop = context.WithCancelCause(context.Background())
-	r.scheduler = newScheduler(store, r, logger, "cannot revoke some leases; will retry")
+	r.scheduler = newScheduler(store, lease.NewLeaseAgenda(store), r, logger, "cannot revoke some leases; will retry")
 	return r
 }
 
@@ -119,11 +119,7 @@ func (r *LeaseRevoker) wakeAndPoll(ctx context.Context, done func(context.Contex
 
 // Sweep starts to revoke the leases that are due, and does not wait for that.
 func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
-	queues, err := lease.Queues(ctx, r.store)
-	if err != nil {
-		return 0, err
-	}
-	return r.scheduler.sweep(ctx, queues)
+	return r.scheduler.sweep(ctx)
 }
 
 // StopRevoking releases the requests that wait for revocations. The next active node finishes those revocations.

@@ -27,9 +27,10 @@ type queueHandler interface {
 }
 
 // scheduler runs the due items of mounts' queues. Each external system of each mount has its own workers, so a system
-// that hangs delays no other. It keeps no state for a mount that has nothing due. Safe for concurrent use.
+// that hangs delays no other. A mount that has nothing due has no workers. Safe for concurrent use.
 type scheduler struct {
 	store   storage.Store
+	agenda  *lease.Agenda
 	handler queueHandler
 	logger  hclog.Logger
 	failure string // the log message for an error of process
@@ -67,21 +68,18 @@ type workerPool struct {
 
 func (p *workerPool) hasWork() bool { return len(p.pending) > 0 || p.overflowed }
 
-func newScheduler(store storage.Store, handler queueHandler, logger hclog.Logger, failure string) *scheduler {
-	return &scheduler{store: store, handler: handler, logger: logger, failure: failure, queues: map[lease.MountQueue]*activeQueue{}}
+func newScheduler(store storage.Store, agenda *lease.Agenda, handler queueHandler, logger hclog.Logger, failure string) *scheduler {
+	return &scheduler{store: store, agenda: agenda, handler: handler, logger: logger, failure: failure, queues: map[lease.MountQueue]*activeQueue{}}
 }
 
 // sweep starts a scan of each queue that has due items, and returns the number of scans started. It does not wait for them.
-func (s *scheduler) sweep(ctx context.Context, queues []lease.MountQueue) (started int, err error) {
-	for _, mq := range queues {
-		due, err := lease.Due(ctx, s.store, mq.Kind, time.Now(), 1)
-		if err != nil {
-			return started, err
-		}
-		if len(due) == 0 {
-			continue
-		}
+func (s *scheduler) sweep(ctx context.Context) (started int, err error) {
+	queues, err := s.agenda.Due(ctx, time.Now())
+	if err != nil {
+		return 0, err
+	}
 
+	for _, mq := range queues {
 		if isNew := s.startScan(ctx, mq); isNew {
 			started++
 		}

@@ -283,3 +283,33 @@ func TestStuckMetrics(t *testing.T) {
 		want("while a system hangs", "0 84 100") // 16 leases have timed out, and are queued again
 	})
 }
+
+// Mounts whose leases and rotations are not due cost an idle server no reads.
+func TestIdleMountsAreNotRead(t *testing.T) {
+	withFleet(t, func(t *testing.T, s *activetest.Server, f *fleet) {
+		store := s.Store.(*activetest.CountingStore)
+		idleReads := func() int64 {
+			wait(2 * time.Second)
+			before := store.Keyed.Load()
+			wait(10 * time.Second)
+			return store.Keyed.Load() - before
+		}
+		withoutItems := idleReads()
+
+		const mounts = 50
+		for i := range mounts {
+			path := fmt.Sprint("fleet-", i)
+			s.Must(s.Root, engine.Update, "sys/mounts/"+path, `{"type":"fleet"}`)
+			add(s, path+"/leases/db", 1, 30)
+			add(s, path+"/rotations/db", 1, 30)
+		}
+		if reads := idleReads(); reads > withoutItems {
+			t.Errorf("ten idle seconds read %d keys with %d mounts, and %d without", reads, mounts, withoutItems)
+		}
+
+		wait(20 * time.Second)
+		if n := f.count("db"); n != 2*mounts {
+			t.Errorf("%d of %d items are done after their time", n, 2*mounts)
+		}
+	})
+}

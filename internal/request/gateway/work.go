@@ -39,17 +39,14 @@ type Workers struct {
 
 func NewWorkers(g *Gateway, logger hclog.Logger) *Workers {
 	w := &Workers{gateway: g, store: g.store, logger: logger}
-	w.scheduler = newScheduler(g.store, w, logger, "cannot mark an engine's background task as done, so it will run again")
+	w.scheduler = newScheduler(g.store, lease.NewWorkAgenda(g.store), w, logger,
+		"cannot mark an engine's background task as done, so it will run again")
 	return w
 }
 
 // Sweep starts the work that is due, and does not wait for it.
 func (w *Workers) Sweep(ctx context.Context) (int, error) {
-	queues, err := lease.WorkQueues(ctx, w.store)
-	if err != nil {
-		return 0, err
-	}
-	return w.scheduler.sweep(ctx, queues)
+	return w.scheduler.sweep(ctx)
 }
 
 // Wait waits for the work that Sweep started. Cancel Sweep's context first.
