@@ -206,10 +206,7 @@ func (t *Table) Remove(tx *storage.Tx, ns, path string) error {
 	return nil
 }
 
-const (
-	doomedPrefix = "core/doomed/"
-	sweepBatch   = 500
-)
+const doomedPrefix = "core/doomed/"
 
 // doomed is a disabled mount whose data is still to be deleted.
 type doomed struct {
@@ -305,28 +302,7 @@ func Erase(ctx context.Context, store storage.Store, uuid string) error {
 
 func deleteAll(ctx context.Context, store storage.Store, doomed string) (deleted int, err error) {
 	prefix := DataPrefix(strings.TrimPrefix(doomed, doomedPrefix))
-	for {
-		tx := storage.Begin(store)
-		n := 0
-		for k, err := range store.Keys(ctx, prefix, "") {
-			if err != nil {
-				return deleted, err
-			}
-			tx.Delete(k)
-			if n++; n == sweepBatch {
-				break
-			}
-		}
-		if n < sweepBatch {
-			tx.Delete(doomed)
-		}
-		if err := tx.Commit(ctx); err != nil {
-			return deleted, err
-		}
-		if deleted += n; n < sweepBatch {
-			return deleted, nil
-		}
-	}
+	return storage.DeletePrefix(ctx, store, prefix, func(tx *storage.Tx) { tx.Delete(doomed) })
 }
 
 func decodeTable(b []byte) (Table, error) {

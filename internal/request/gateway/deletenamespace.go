@@ -64,7 +64,7 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 		return false, nil
 	}
 
-	if err := deleteBelow(ctx, d.store, "ns/"+id+"/"); err != nil {
+	if _, err := storage.DeletePrefix(ctx, d.store, "ns/"+id+"/", nil); err != nil {
 		return false, err
 	}
 
@@ -113,30 +113,4 @@ func (d *NamespaceDeleter) revokeTokenBatch(ctx context.Context, tokens *token.R
 		}
 	}
 	return revoked, tx.Commit(ctx)
-}
-
-// deleteBelow deletes all keys below prefix, in bounded batches.
-func deleteBelow(ctx context.Context, store storage.Store, prefix string) error {
-	const batch = 500
-	for {
-		tx := storage.Begin(store)
-		n := 0
-		for k, err := range store.Keys(ctx, prefix, "") {
-			if err != nil {
-				return err
-			}
-			tx.Delete(k)
-			n++
-			if n == batch {
-				break
-			}
-		}
-		if n == 0 {
-			return nil
-		}
-
-		if err := tx.Commit(ctx); err != nil {
-			return err
-		}
-	}
 }
