@@ -47,23 +47,41 @@ type backupBench struct {
 	onChange time.Duration
 }
 
+// startBackupBench starts a server with so many secrets, and its bucket.
+func (b *bench) startBackupBench(ctx context.Context, secrets int, onChange time.Duration) (backupBench, error) {
+	t, err := startTarget(ctx, filepath.Join(b.dir, "backup"), setting{nodes: 1, folder: secrets}, b.log, b.review)
+	if err != nil {
+		return backupBench{}, err
+	}
+	client, err := t.Nodes[0].Client(t.Keys.Root)
+	if err != nil {
+		t.Stop()
+		return backupBench{}, err
+	}
+	return backupBench{bench: b, target: t, client: client, bucket: s3test.New(noTest{}), onChange: onChange}, nil
+}
+
+func (m backupBench) stop() {
+	m.bucket.Close()
+	m.target.Stop()
+}
+
 func (b *bench) measureBackups(ctx context.Context) (*backups, error) {
-	t, err := startTarget(ctx, filepath.Join(b.dir, "backup"), setting{nodes: 1, folder: b.folder}, b.log, b.review)
+	m, err := b.startBackupBench(ctx, b.folder, max(5*b.length, time.Second))
 	if err != nil {
 		return nil, err
 	}
-	defer t.Stop()
-	m := backupBench{bench: b, target: t, bucket: s3test.New(noTest{}), onChange: max(5*b.length, time.Second)}
-	defer m.bucket.Close()
-	if m.client, err = t.Nodes[0].Client(t.Keys.Root); err != nil {
+	defer m.stop()
+	if err := m.setSchedule(ctx, true); err != nil {
 		return nil, err
 	}
+
 	out := &backups{Secrets: b.folder, OnChange: m.onChange}
 	if out.Delays, err = m.delays(ctx); err != nil {
 		return nil, err
 	}
 	out.Size = len(m.bucket.Object(m.bucket.Keys()[0]))
-	for _, w := range workloads(b.review, t) {
+	for _, w := range workloads(b.review, m.target) {
 		if w.name != "KV v2 read over 10,000" && !isWrite(w) {
 			continue
 		}
@@ -74,6 +92,64 @@ func (b *bench) measureBackups(ctx context.Context) (*backups, error) {
 		out.Rates = append(out.Rates, rate)
 	}
 	return out, nil
+}
+
+// measureBackupSizes measures the delay of a backup while one server grows to a hundredth, a tenth, and all of the secrets.
+func (b *bench) measureBackupSizes(ctx context.Context, most int) (table, error) {
+	m, err := b.startBackupBench(ctx, 1, time.Second)
+	if err != nil {
+		return nil, err
+	}
+	defer m.stop()
+
+	out := table{{"secrets", "snapshot", "delay beyond on_change: least", "median", "most", "CPU for a backup", "anonymous memory"}}
+	body, stored := secretJSON(), 0
+	for _, secrets := range []int{most / 100, most / 10, most} {
+		fmt.Fprintf(b.log, "bench: growing to %d secrets\n", secrets)
+		path := fmt.Sprintf("secret/data/%d/%%d", secrets)
+		if err := m.target.fill(ctx, secrets-stored, path, func(int) string { return body }); err != nil {
+			return nil, err
+		}
+		stored = secrets
+
+		row, err := m.sizeRow(ctx, secrets)
+		if err != nil {
+			return nil, fmt.Errorf("%d secrets: %w", secrets, err)
+		}
+		out = append(out, row)
+	}
+	return out, nil
+}
+
+// sizeRow measures the backups at the server's present size, and leaves it without a schedule.
+func (m backupBench) sizeRow(ctx context.Context, secrets int) ([]string, error) {
+	if err := m.setSchedule(ctx, true); err != nil {
+		return nil, err
+	}
+
+	var delays []time.Duration
+	cpu, err := m.target.cpuOf(func() (err error) {
+		delays, err = m.delays(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	memory, err := resident(m.target.pids[0], "RssAnon")
+	if err != nil {
+		return nil, err
+	}
+
+	size := 0
+	for _, key := range m.bucket.Keys() {
+		size = max(size, len(m.bucket.Object(key)))
+	}
+	row := []string{fmt.Sprint(secrets), fmt.Sprintf("%.1f MB", float64(size)/1e6)}
+	for _, delay := range slices.Sorted(slices.Values(delays)) {
+		row = append(row, short(delay-m.onChange))
+	}
+	row = append(row, short(cpu/time.Duration(len(delays))), mebibytes(memory))
+	return row, m.setSchedule(ctx, false)
 }
 
 // setSchedule deletes the schedule. If on is set, it creates a new one, which has its whole budget: the most costly case.
@@ -117,9 +193,6 @@ func (m backupBench) change(ctx context.Context) error {
 
 // delays measures the time from a write to its receipt, on an otherwise idle server.
 func (m backupBench) delays(ctx context.Context) (all []time.Duration, err error) {
-	if err := m.setSchedule(ctx, true); err != nil {
-		return nil, err
-	}
 	for range 3 {
 		start := time.Now()
 		if err := m.change(ctx); err != nil {

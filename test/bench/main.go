@@ -13,6 +13,7 @@
 //	go run ./test/bench -leases N  start and memory, empty and with N leases and N/10 secrets
 //	go run ./test/bench -certificates N  OCSP and lists, with N certificates and N/10 revocations
 //	go run ./test/bench -access N  the latency of access reports, with N policies and N roles
+//	go run ./test/bench -size KIND=N  what N secrets, leases, mounts, namespaces or nodes cost, or a backup of N secrets
 //	go run ./test/bench -churn N   memory and disk after N tokens were made and revoked, three times
 //
 // It needs Linux, and asserts nothing about time.
@@ -45,6 +46,7 @@ type options struct {
 	writes bool   // only what writes cost
 	backup bool   // only snapshots after changes
 	only   string // part of a workload's name; "": all
+	size   string // KIND=N, for the figures of the table of limits; "": none
 	leases int    // for the figures at scale; 0: none
 	churn  int    // tokens made and revoked, for what that leaves; 0: none
 	access int    // policies, and roles, for the access reports; 0: none
@@ -72,6 +74,7 @@ func main() {
 	flag.StringVar(&o.dir, "dir", "", "`folder` for the servers' data, on the disk to measure; a temporary one by default")
 	flag.DurationVar(&o.length, "length", 2*time.Second, "how long each figure is measured")
 	flag.IntVar(&o.leases, "leases", 0, "measure start and memory with so many leases, and a tenth as many secrets, instead of requests (1000000 take some minutes)")
+	flag.StringVar(&o.size, "size", "", "measure only `KIND=N`, beside a tenth of N: secrets, leases, mounts, namespaces, nodes, or backup for the delay with N secrets")
 	flag.IntVar(&o.churn, "churn", 0, "measure memory and disk after so many tokens were made and revoked, instead of requests (100000 take a minute)")
 	flag.IntVar(&o.access, "access", 0, "measure only the access reports, with this many policies and as many roles")
 	flag.BoolVar(&o.costs, "costs", false, "measure only the CPU time of common requests, without and with audit (three minutes)")
@@ -79,7 +82,7 @@ func main() {
 	flag.BoolVar(&o.idle, "idle", false, "measure the CPU time of servers that nobody asks anything, instead of requests (three minutes)")
 	flag.BoolVar(&o.writes, "writes", false, "measure only the CPU time of writes, on one node and on three (a minute)")
 	flag.BoolVar(&o.backup, "backup", false, "measure only how soon a write is in a bucket, and what on_change costs requests (five minutes)")
-	flag.IntVar(&o.patience, "patience", 0, "with -idle, the performance_multiplier of the servers")
+	flag.IntVar(&o.patience, "patience", 0, "with -idle or -size nodes=N, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
 	flag.IntVar(&o.conns, "connections", 0, "with -vault, -costs, -writes or -growth, the `number` of clients (default 64)")
 	flag.StringVar(&o.vault, "vault", "", "compare with this `binary` of Vault, on three nodes with TLS and audit")
@@ -146,6 +149,8 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		rep.Revoked, err = b.measureRevoked(ctx)
 	case o.access > 0:
 		rep.Access, err = b.measureAccess(ctx)
+	case o.size != "":
+		rep.Sizes, err = b.measureSizes(ctx)
 	case o.churn > 0:
 		rep.Churn, err = b.measureChurn(ctx)
 	case o.growth > 0:

@@ -29,6 +29,7 @@ type report struct {
 	Churn []left    `json:"churn,omitempty"`
 	Costs []cost    `json:"costs,omitempty"`
 	Idle  []rest    `json:"idle,omitempty"`
+	Sizes table     `json:"sizes,omitempty"`
 
 	Growth []grown   `json:"growth,omitempty"`
 	Writes []written `json:"writes,omitempty"`
@@ -77,6 +78,9 @@ func (r report) markdown(w io.Writer) {
 		return
 	case r.Backups != nil:
 		r.backups(w)
+		return
+	case len(r.Sizes) > 0:
+		r.Sizes.markdown(w)
 		return
 	case len(r.Churn) > 0:
 		r.churn(w)
