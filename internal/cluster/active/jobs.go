@@ -6,7 +6,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/clock"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 	"github.com/strongroom/strongroom/internal/request/gateway"
@@ -65,8 +64,11 @@ func (s *Session) startExternalJobs(ctx context.Context, c Config) {
 // storageJobs returns the jobs that touch only storage.
 func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Registry) map[string]lease.Job {
 	return map[string]lease.Job{
-		"expire tokens and engine records": c.ifClockChecked(func(ctx context.Context) (int, error) {
-			return lease.Sweep(ctx, c.Store, map[string]lease.Expirer{token.LeaseKind: root.Tokens.Expire, gateway.DueKind: s.Expire})
+		"expire tokens": c.ifClockChecked(func(ctx context.Context) (int, error) {
+			return root.Tokens.SweepExpired(ctx, c.Store)
+		}),
+		"expire engines' records": c.ifClockChecked(func(ctx context.Context) (int, error) {
+			return lease.Sweep(ctx, c.Store, gateway.DueKind, 1, s.Expire) // one by one, because only some are routine changes
 		}),
 		"revoke the children of expired and revoked tokens": func(ctx context.Context) (int, error) {
 			return root.Tokens.SweepBroken(ctx, c.Store)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -96,33 +97,38 @@ func Due(ctx context.Context, store storage.Store, kind string, now time.Time, l
 // called again after a conflict, and must delete the key even if the item is gone.
 type Expirer func(ctx context.Context, tx *storage.Tx, it Item) error
 
-// Sweep ends what is due now of the kinds named, one transaction an item, and
-// says how many it ended.
-func Sweep(ctx context.Context, store storage.Store, expirers map[string]Expirer) (int, error) {
-	const batch = 256
+// Sweep expires the due items of a kind, and returns their number. Up to perCommit of them share a transaction.
+func Sweep(ctx context.Context, store storage.Store, kind string, perCommit int, expire Expirer) (int, error) {
+	const perScan = 256
 	done := 0
-	for kind, expire := range expirers {
-		for {
-			items, err := Due(ctx, store, kind, time.Now(), batch)
-			if err != nil {
-				return done, err
+	for {
+		items, err := Due(ctx, store, kind, time.Now(), perScan)
+		if err != nil {
+			return done, err
+		}
+
+		for group := range slices.Chunk(items, perCommit) {
+			if err := expireTogether(ctx, store, group, expire); err != nil {
+				return done, fmt.Errorf("lease: expire a %s: %w", kind, err)
 			}
-			for _, it := range items {
-				if err := attempt(ctx, store, it, expire); err != nil {
-					return done, fmt.Errorf("lease: expire a %s: %w", it.Kind, err)
-				}
-				done++
-			}
-			if len(items) < batch {
-				break
-			}
+			done += len(group)
+		}
+
+		if len(items) < perScan {
+			return done, nil
 		}
 	}
-	return done, nil
 }
 
-func attempt(ctx context.Context, store storage.Store, it Item, expire Expirer) error {
-	return storage.Transact(ctx, store, func(tx *storage.Tx) error { return expire(ctx, tx, it) })
+func expireTogether(ctx context.Context, store storage.Store, items []Item, expire Expirer) error {
+	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
+		for _, it := range items {
+			if err := expire(ctx, tx, it); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // Job is periodic work on a store, such as Sweep.

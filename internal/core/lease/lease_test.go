@@ -63,18 +63,18 @@ func TestSweep(t *testing.T) {
 			ended++
 			return nil
 		}
-		if n, err := Sweep(t.Context(), store, map[string]Expirer{"k": expire}); err != nil || n != 600 || ended != 601 {
+		if n, err := Sweep(t.Context(), store, "k", 1, expire); err != nil || n != 600 || ended != 601 {
 			t.Errorf("swept %d with %d attempts, %v", n, ended, err)
 		}
 		time.Sleep(5 * time.Second)
 		boom := errors.New("boom")
-		if _, err := Sweep(t.Context(), store, map[string]Expirer{"k": func(context.Context, *storage.Tx, Item) error { return boom }}); !errors.Is(err, boom) {
+		if _, err := Sweep(t.Context(), store, "k", 1, func(context.Context, *storage.Tx, Item) error { return boom }); !errors.Is(err, boom) {
 			t.Errorf("a failing expirer: %v", err)
 		}
-		if n, err := Sweep(t.Context(), store, map[string]Expirer{"other": expire}); err != nil || n != 0 {
+		if n, err := Sweep(t.Context(), store, "other", 1, expire); err != nil || n != 0 {
 			t.Errorf("another kind: %d, %v", n, err)
 		}
-		if n, err := Sweep(t.Context(), store, map[string]Expirer{"k": expire}); err != nil || n != 1 {
+		if n, err := Sweep(t.Context(), store, "k", 1, expire); err != nil || n != 1 {
 			t.Errorf("afterwards %d, %v", n, err)
 		}
 	})

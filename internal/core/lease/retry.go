@@ -132,7 +132,7 @@ func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err erro
 		}
 
 		postponed := false
-		err = attempt(ctx, store, Item{ID: id}, func(ctx context.Context, tx *storage.Tx, _ Item) error {
+		err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
 			book := Open(Namespace(id))
 			l, _, err := book.Get(ctx, tx, id)
 			if err != nil {
@@ -180,7 +180,7 @@ func RequeueExpired(ctx context.Context, store storage.Store) error {
 			if err != nil {
 				return err
 			}
-			if err := attempt(ctx, store, it, requeue); err != nil {
+			if err := expireTogether(ctx, store, []Item{it}, requeue); err != nil {
 				return err
 			}
 		}

@@ -15,6 +15,12 @@ import (
 // sweepBatch is how many records one transaction of background work changes at the most.
 const sweepBatch = 200
 
+// SweepExpired revokes the expired tokens of all namespaces, and returns their number. It commits them in batches.
+// One by one, a slow disk would expire fewer tokens than it issues, and the other background jobs would wait.
+func (s *Records) SweepExpired(ctx context.Context, store storage.Store) (int, error) {
+	return lease.Sweep(ctx, store, LeaseKind, sweepBatch, s.Expire)
+}
+
 // Expire is the lease.Expirer of tokens.
 func (s *Records) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) error {
 	tx.Delete(it.Key())
