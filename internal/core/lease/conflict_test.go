@@ -9,7 +9,7 @@ import (
 
 func TestExpiryRetriesConflictsWithoutLimit(t *testing.T) {
 	conflicts := 2 * storage.MaxAttempts
-	err := attempt(t.Context(), storage.NewMem(), Item{}, func(context.Context, *storage.Tx, Item) error {
+	err := expireTogether(t.Context(), storage.NewMem(), []Item{{}}, func(context.Context, *storage.Tx, Item) error {
 		if conflicts == 0 {
 			return nil
 		}
