@@ -63,6 +63,9 @@ func parseClaims(text string) (*claims, error) {
 	if len(parts) != 3 {
 		return nil, errors.New("the token does not have three parts")
 	}
+	if _, err := base64.RawURLEncoding.DecodeString(parts[2]); err != nil { // the API server ignores anything after a space
+		return nil, err
+	}
 
 	c := &claims{text: text}
 	if err := decodePart(parts[0], &c.header); err != nil {

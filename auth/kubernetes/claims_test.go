@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"encoding/base64"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,10 @@ func TestParseClaims(t *testing.T) {
 		"two subjects":  encodeToken(`{"alg":"ES256"}`, `{"sub":"system:serviceaccount:ns:sa","sub":"system:serviceaccount:ns:other"}`),
 		"trailing data": encodeToken(`{"alg":"ES256"}`, `{"sub":"system:serviceaccount:ns:sa"}{}`),
 		"four parts":    s.token(t, "ns", "sa", nil) + ".AAAA",
+		"second word":   s.token(t, "ns", "sa", nil) + " x", // the API server would review only the first
+		"paste escape":  s.token(t, "ns", "sa", nil) + "\x1b[201~",
+		"quote":         s.token(t, "ns", "sa", nil) + `"`,
+		"padding":       s.token(t, "ns", "sa", nil) + "==",
 		"not an object": "eyJhbGciOiJFUzI1NiJ9.WyJhIl0.AAAA",
 	} {
 		if c, err := parseClaims(text); err == nil {
@@ -90,10 +95,14 @@ func TestCheckClaims(t *testing.T) {
 	}
 }
 
+// compactJWT allows line breaks, which base64 decoders skip.
+var compactJWT = regexp.MustCompile(`^([\w\r\n-]*\.){2}[\w\r\n-]*$`)
+
 func FuzzClaims(f *testing.F) {
 	s := newSigner(f)
 	f.Add(s.token(f, "ns", "sa", nil))
 	f.Add(s.sign(f, object{"sub": "system:serviceaccount:ns:sa", "aud": "x", "exp": 1.5}))
+	f.Add(s.token(f, "ns", "sa", nil) + " x")
 	f.Add("a.b.c")
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := parseClaims(text)
@@ -102,6 +111,10 @@ func FuzzClaims(f *testing.F) {
 		}
 		if c.Namespace == "" || c.Name == "" {
 			t.Errorf("%q: nobody's token was taken", text)
+		}
+
+		if !compactJWT.MatchString(text) {
+			t.Errorf("%q has characters that no token has", text)
 		}
 
 		// go-jose checks the signature, so it must see the same claims.
