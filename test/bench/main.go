@@ -86,7 +86,7 @@ func main() {
 	flag.BoolVar(&o.backup, "backup", false, "measure only how soon a write is in a bucket, and what on_change costs requests (five minutes)")
 	flag.IntVar(&o.patience, "patience", 0, "with -idle or -size nodes=N, the performance_multiplier of the servers")
 	flag.IntVar(&o.certificates, "certificates", 0, "measure OCSP and lists with so many certificates, of which a tenth is revoked, instead of requests (100000 take some minutes)")
-	flag.IntVar(&o.conns, "connections", 0, "with -vault, -costs, -writes or -growth, the `number` of clients (default 64)")
+	flag.IntVar(&o.conns, "connections", 0, "with -vault, -fsync, -rtt, -size, -costs, -writes or -growth, the `number` of clients (default 64)")
 	flag.StringVar(&o.vault, "vault", "", "compare with this `binary` of Vault, on three nodes with TLS and audit")
 	flag.DurationVar(&o.fsync, "fsync", 0, "measure three nodes on a FUSE file system whose fsyncs take this long; -vault adds Vault")
 	flag.DurationVar(&o.roundTrip, "rtt", 0, "measure three nodes with this round-trip time between them; -vault adds Vault")
@@ -96,8 +96,13 @@ func main() {
 	flag.BoolVar(&o.elide, "elide", false, "set elide_list_responses on audit devices")
 	flag.BoolVar(&o.asJSON, "json", false, "print JSON instead of a table; durations are nanoseconds")
 	flag.Parse()
+	if err := checkHardwareFlags(flag.CommandLine, o.hardware); err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(2)
+	}
+
 	o.log = os.Stderr
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	var err error
 	switch *role {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -13,6 +15,24 @@ import (
 type hardware struct {
 	fsync     time.Duration
 	roundTrip time.Duration // between two nodes
+}
+
+// checkHardwareFlags refuses negative delays, and the flags that a run on slow hardware would ignore.
+func checkHardwareFlags(flags *flag.FlagSet, h hardware) (err error) {
+	if h == (hardware{}) {
+		return nil
+	}
+	if h.fsync < 0 || h.roundTrip < 0 {
+		return errors.New("-fsync and -rtt must not be negative")
+	}
+
+	used := []string{"fsync", "rtt", "vault", "dir", "length", "connections", "json"}
+	flags.Visit(func(f *flag.Flag) {
+		if !slices.Contains(used, f.Name) {
+			err = fmt.Errorf("-%s does not work with -fsync or -rtt: run them separately", f.Name)
+		}
+	})
+	return err
 }
 
 // slowRun is the results on slow hardware. Each product's Requests are in the order of slowWorkloads.
@@ -51,7 +71,7 @@ func (b *bench) measureSlow(ctx context.Context) (*slowRun, error) {
 		p := &products[i]
 		p.hardware = b.hardware
 		if p.binary == b.vault {
-			p.multiplier = 1 // its fastest failover
+			*p = p.tuned()
 		}
 
 		if err := b.measureSlowProduct(ctx, p, filepath.Join(b.dir, fmt.Sprint("product-", i))); err != nil {

@@ -4,12 +4,18 @@ package main
 
 import (
 	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/vault/api"
 )
 
-// A write needs the leader's fsync and one follower's. The state, the audit log and the lease must add none.
+// A write needs the leader's fsync and one follower's. The state and the audit log must add none.
 func TestRequestsWaitForTwoFsyncs(t *testing.T) {
 	review, stop, err := startReviewer(1)
 	if err != nil {
@@ -27,11 +33,28 @@ func TestRequestsWaitForTwoFsyncs(t *testing.T) {
 	p := &products[0]
 	p.multiplier = 3
 	p.hardware = hardware{fsync: 10 * time.Millisecond, roundTrip: 20 * time.Millisecond}
-	c, err := startVersusCluster(t.Context(), p, t.TempDir(), &log, review)
+	dir := t.TempDir()
+	c, err := startVersusCluster(t.Context(), p, dir, &log, review)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &log)
 	}
 	defer c.Stop()
+
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", c.Nodes[0].PID())) // the pattern is valid
+	for _, path := range descriptors {
+		if target, _ := os.Readlink(path); target == "/dev/fuse" {
+			t.Error("a server has inherited /dev/fuse, so it would hang if the benchmark died")
+		}
+	}
+
+	client, err := c.Nodes[0].Client(c.Keys.Root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	device := &api.EnableAuditOptions{Type: "file", Options: map[string]string{"file_path": filepath.Join(dir, "disk", "audit.log")}}
+	if err := client.Sys().EnableAuditWithOptionsWithContext(t.Context(), "slow", device); err != nil {
+		t.Fatal(err)
+	}
 
 	for _, workload := range []string{kvWrite, appRole, kubeLogin} {
 		got, err := b.measureAlone(t.Context(), c, workload, 0)
@@ -59,6 +82,27 @@ func TestSyncsInSequence(t *testing.T) {
 
 	if got := d.syncsInSequence(between(100, 130)); got != 2 {
 		t.Errorf("got %d, want 2", got)
+	}
+}
+
+func TestHardwareFlags(t *testing.T) {
+	for args, want := range map[string]string{
+		"-costs":                "",
+		"-fsync 10ms -rtt 20ms": "",
+		"-rtt -20ms":            "negative",
+		"-fsync 10ms -costs":    "-costs",
+	} {
+		var h hardware
+		flags := flag.NewFlagSet("", flag.PanicOnError)
+		flags.DurationVar(&h.fsync, "fsync", 0, "")
+		flags.DurationVar(&h.roundTrip, "rtt", 0, "")
+		flags.Bool("costs", false, "")
+		_ = flags.Parse(strings.Fields(args)) // it panics instead
+
+		err := checkHardwareFlags(flags, h)
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
 	}
 }
 

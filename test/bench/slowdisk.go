@@ -1,9 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -47,7 +49,24 @@ func mountSlowDisk(dir string, delay time.Duration) (*slowDisk, error) {
 	}
 
 	go d.server.Serve() // exits with unmount
-	return d, d.server.WaitMount()
+	return d, errors.Join(d.server.WaitMount(), hideFUSEFromChildren())
+}
+
+// hideFUSEFromChildren sets close-on-exec on /dev/fuse, which go-fuse omits. If this process died, a server that had
+// inherited the descriptor would wait forever for its own disk, and could not be killed.
+func hideFUSEFromChildren() error {
+	descriptors, err := os.ReadDir("/proc/self/fd")
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range descriptors {
+		target, _ := os.Readlink("/proc/self/fd/" + entry.Name()) // it may be closed by now
+		if fd, err := strconv.Atoi(entry.Name()); err == nil && target == "/dev/fuse" {
+			unix.CloseOnExec(fd)
+		}
+	}
+	return nil
 }
 
 func (d *slowDisk) unmount() error { return d.server.Unmount() }

@@ -31,6 +31,13 @@ type product struct {
 	LoadedMemory memory          `json:"loaded_memory_bytes"`
 }
 
+// tuned returns Vault with its fastest Raft timing.
+func (p product) tuned() product {
+	p.Name += ", performance_multiplier = 1"
+	p.multiplier = 1
+	return p
+}
+
 // shared is the result of a load, with the CPU time per request of the processes that share the cores with the servers.
 type shared struct {
 	figures
@@ -60,11 +67,7 @@ func (b *bench) measureVersus(ctx context.Context) ([]product, error) {
 		return nil, err
 	}
 
-	tuned := products[1]
-	tuned.Name += ", performance_multiplier = 1"
-	tuned.multiplier = 1
-	products = append(products, tuned)
-
+	products = append(products, products[1].tuned())
 	for i := range products {
 		if err := b.measureProduct(ctx, &products[i], filepath.Join(b.dir, fmt.Sprint("product-", i)), failovers); err != nil {
 			return nil, fmt.Errorf("%s: %w", products[i].Name, err)
