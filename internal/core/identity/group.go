@@ -95,7 +95,7 @@ func NewGroup(name string, external bool) *Group {
 }
 
 // PutGroup stores g, which was old before; nil: it is new. It refuses a name that
-// another group has, members that do not exist, and a circle of groups.
+// another group has, members that do not exist, a circle of groups, and too many ancestors.
 func (s *Groups) PutGroup(ctx context.Context, tx *storage.Tx, old, g *Group) error {
 	if err := CheckName(g.Name); err != nil {
 		return err
@@ -122,7 +122,12 @@ func (s *Groups) PutGroup(ctx context.Context, tx *storage.Tx, old, g *Group) er
 	if err := s.adopt(ctx, tx, g, before); err != nil {
 		return err
 	}
-	return s.saveGroup(tx, g)
+	if err := s.saveGroup(tx, g); err != nil {
+		return err
+	}
+
+	added := slices.DeleteFunc(slices.Clone(g.Children), func(id string) bool { return slices.Contains(before, id) })
+	return s.checkAncestors(ctx, tx, added)
 }
 
 func (g *Group) nextIndex() uint64 { return max(g.ModifyIndex, 1) + 1 }
@@ -185,6 +190,39 @@ func without(ids []string, id string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(x string) bool { return x == id })
 }
 
+// appendNew appends those of ids that list does not have yet.
+func appendNew(list, ids []string) []string {
+	for _, id := range ids {
+		if !slices.Contains(list, id) {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+// checkAncestors fails if one of these groups, or a group below them, has too many ancestors. Its members could send no request.
+func (s *Groups) checkAncestors(ctx context.Context, tx *storage.Tx, ids []string) error {
+	queue := slices.Clone(ids)
+	for i := 0; i < len(queue); i++ {
+		g, err := s.Group(ctx, tx, queue[i])
+		if err != nil {
+			return err
+		}
+		if g == nil {
+			continue
+		}
+
+		queue = appendNew(queue, g.Children)
+		if len(g.Children) > 0 { // they have more ancestors than g
+			continue
+		}
+		if _, err := s.above(ctx, tx, []string{g.ID}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // above returns the groups with these IDs and all that they are members of, each
 // once, by ID. IDs of no group are passed over.
 func (s *Groups) above(ctx context.Context, tx *storage.Tx, ids []string) ([]*Group, error) {
@@ -195,24 +233,26 @@ func (s *Groups) above(ctx context.Context, tx *storage.Tx, ids []string) ([]*Gr
 // aboveAt is above with the versions that the answer depends on, in an order that
 // depends on these and ids alone.
 func (s *Groups) aboveAt(ctx context.Context, tx *storage.Tx, ids []string) (groups []*Group, versions []uint64, err error) {
-	queue := slices.Clone(ids)
+	queue := appendNew(nil, ids)
+	limit := len(queue) + maxAncestors
 	for i := 0; i < len(queue); i++ {
-		if slices.Index(queue, queue[i]) < i {
-			continue
-		}
 		g, version, err := s.group(ctx, tx, queue[i])
 		if err != nil {
 			return nil, nil, err
 		}
+
 		versions = append(versions, version)
 		if g == nil {
 			continue
 		}
-		groups, queue = append(groups, g), append(queue, g.Parents...)
-		if len(queue) > len(ids)+maxAncestors {
+
+		groups = append(groups, g)
+		queue = appendNew(queue, g.Parents)
+		if len(queue) > limit {
 			return nil, nil, engine.Invalidf("too many nested groups: a group can have at most %d ancestors", maxAncestors)
 		}
 	}
+
 	slices.SortFunc(groups, func(a, b *Group) int { return strings.Compare(a.ID, b.ID) })
 	return groups, versions, nil
 }
