@@ -77,7 +77,7 @@ func TestAgendaReadsOnlyDueQueues(t *testing.T) {
 	}
 }
 
-// Whatever the store remembers, and whichever way the clock moves, the agenda finds what reading every queue would find.
+// The agenda finds the same queues as a full scan, even if the store forgets its changes or the clock jumps.
 func TestAgendaMissesNothing(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	store := &journaled{Store: storage.NewMem()}
