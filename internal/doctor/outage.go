@@ -49,7 +49,7 @@ func (o Outage) Report(now time.Time) Report {
 			"This node is not initialized. It is empty, or its volume or its file node-identity.pem is missing")
 	case o.hasFault(health.LeaderRefused):
 		nodes.add(Critical, "no_leader",
-			"vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#volume-snapshots",
+			"vault operator doctor -address=<OTHER_NODE>  # then choose the data to keep: docs/operations/backup.md#if-nodes-refuse-the-leader",
 			"A node refuses different data from a leader with fewer voters, probably because a volume was reverted")
 	case isSealed && o.hasFault(health.DataDamaged): // the damage may be in its keys
 		nodes.add(Critical, "node_sealed", "vault operator unseal"+address+"  # if that fails: "+damageRunbook,

@@ -18,7 +18,7 @@ import (
 // ErrMinority means that a node keeps its data, because its leader's quorum may be a minority of reverted nodes.
 var ErrMinority = errors.New(
 	"the follower refuses different data from a leader with fewer voters, probably because a volume was reverted; " +
-		"see docs/operations/backup.md#volume-snapshots")
+		"see docs/operations/backup.md#if-nodes-refuse-the-leader")
 
 // leadership tells the leaders of two histories apart, if they have different numbers of voters.
 type leadership struct{ term, voters uint64 }
