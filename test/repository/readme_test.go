@@ -11,7 +11,7 @@ import (
 
 // No test runs the README, so its way from Secrets to Strongroom may use only commands of guides that tests run.
 func TestReadmeRepeatsTestedCommands(t *testing.T) {
-	t.Chdir("../..")
+	t.Chdir(root)
 
 	var tested []string
 	for _, guide := range []string{"install", "laptop", "move-in"} {
