@@ -85,7 +85,7 @@ func (o Outage) Report(now time.Time) Report {
 			"vault operator diagnose -config=<CONFIG_FILE>  # on the active node, whose log has each device's error",
 			"No audit device works on the active node, so it rejects requests")
 	case o.Denied:
-		nodes.add(Unknown, "permission_denied", "vault login",
+		nodes.add(Unknown, "permission_denied", "vault login  # in the recommended set-up, add -method=userpass username=admin",
 			"Permission denied: the report needs a valid token with the read capability on sys/doctor")
 	default:
 		nodes.add(Unknown, "not_checked", "vault status"+address, "The report is unavailable: %v", o.Err)

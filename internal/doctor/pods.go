@@ -188,7 +188,7 @@ func (f Facts) podSummary() string {
 		return " Whether Kubernetes can start the pods again was not checked."
 	}
 	return " The pods still have their " + strings.Join(checked, ", ") +
-		". Immutable Secrets and ConfigMaps still look present after deletion. Other needs, such as images, were not checked."
+		". This check misses a deleted Secret or ConfigMap that was immutable. Other needs, such as images, were not checked."
 }
 
 // label is the same for all pods.

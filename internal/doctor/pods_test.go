@@ -83,7 +83,7 @@ func TestPodIsDeletedOnlyIfTheOthersKeepTheQuorum(t *testing.T) {
 func TestPodSummaryNamesOnlyWhatEveryNodeChecked(t *testing.T) {
 	for checked, want := range map[int]string{
 		0: "can start the pods again was not checked",
-		2: "still have their Secret vault-recovery, Secret vault-tls. Immutable",
+		2: "still have their Secret vault-recovery, Secret vault-tls. This check",
 	} {
 		f := healthyPods()
 		f.Members[1].Local.Pod = f.Members[1].Local.Pod[:checked]

@@ -49,7 +49,7 @@ func (s Schedule) rivalFix() string {
 	if len(comparisons) == 0 {
 		return strings.Join(lines, "\n") + "\n" + rerun
 	}
-	lines = append(lines, "# This lists the secrets that differ, and changes nothing:")
+	lines = append(lines, "# This lists the secrets that differ, and changes nothing. A is this cluster, and B is the other copy:")
 	return strings.Join(append(lines, comparisons...), "\n")
 }
 

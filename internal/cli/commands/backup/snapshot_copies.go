@@ -33,5 +33,6 @@ func describeCopies(c *cli.Call, refusal string, choices []offsite.Snapshot) str
 		lines = append(lines, "#   "+command+" "+cli.ShellQuote(cli.Printable(s.URL)))
 	}
 	lines = append(lines, "If the server waits in a restore block, set that block's url instead (with Helm, server.restore.url).")
+	lines = append(lines, "To keep the data of a running cluster, follow docs/operations/backup.md#choose-between-two-copies")
 	return strings.Join(lines, "\n")
 }
