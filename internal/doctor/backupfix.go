@@ -86,7 +86,9 @@ func (f Facts) restoreBlockFix(s Schedule) string {
 		flags += " --set server.restore.url=" + quote(s.URL) + "\n" +
 			"# The Secret in server.restore.secretName needs this bucket's endpoint and credentials\n" +
 			f.commands().restart(f.mayRestartEach(), Member{}) + "  # each pod in turn; wait until it is unsealed"
-		return f.commands().configure(f.active(), flags, "ssh -t {node} sudoedit <CONFIG_FILE>  # and restart")
+		edit := "ssh -t {node} sudoedit <CONFIG_FILE>  # on every node: set the restore block's url to " + quoteURL(s.URL) +
+			", remove its setting at, and restart"
+		return f.commands().configure(f.active(), flags, edit)
 	case s.RestorePinned || s.RestoreClusterID != "":
 		return f.commands().configure(f.active(), flags+" --set server.restore.url=", "")
 	case !slices.ContainsFunc(f.Schedules, f.isKitSchedule):

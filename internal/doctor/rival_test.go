@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -35,5 +36,20 @@ func TestFailedUploadHidesNoRival(t *testing.T) {
 
 	if got := backupCodes(f); got != "critical backup_failing, warning backup_failing" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// Choosing between two copies leaves a snapshot's name in the restore block.
+func TestPinnedRestoreBlockGetsItsPrefixBack(t *testing.T) {
+	f := healthy(3)
+	f.Schedules[0].URL = "s3://b/prefix"
+	f.Schedules[0].RestoreBlock = errors.New("it names a snapshot")
+	f.Schedules[0].RestorePinned = true
+
+	if got := backupCodes(f); got != "warning restore_misconfigured" {
+		t.Fatalf("the findings are %q", got)
+	}
+	if fix := Evaluate(f).Check(Backup).Findings[0].Fix; !strings.Contains(fix, "url to s3://b/prefix,") {
+		t.Errorf("the fix is:\n%s", fix)
 	}
 }
