@@ -241,7 +241,7 @@ func (c *Cluster) URL(name, options string) string {
 }
 
 func (c *Cluster) connect(ctx context.Context, user, password string) (*pgconn.PgConn, error) {
-	return pgconn.Connect(ctx, fmt.Sprintf("host=%s port=%d user='%s' password='%s' dbname=postgres sslmode=disable connect_timeout=5", c.Host, c.Port, user, password))
+	return pgconn.Connect(ctx, fmt.Sprintf("host=%s port=%d user='%s' password='%s' dbname=postgres sslmode=disable", c.Host, c.Port, user, password))
 }
 
 // Login says why user cannot log in with password; nil: it can.
