@@ -216,7 +216,7 @@ kine: need-root ## test the operator on K3s' datastore, Kine with SQLite, and co
 # Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
 export TERRAFORM_PROVIDER := $(abspath $(PROVIDER))
 terraform: ## apply, change, import and destroy resources with Terraform, and record its requests for make test-clients
-	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -v -run TestTerraform ./test/integration/terraform
+	go test -tags $(ALL_TAGS) -count=1 -timeout 30m -v -run TestTerraform ./test/integration/terraform -record
 
 # Without VAULT=FILE, micromamba installs Vault. RUN=TestInPlace runs one test; TestPods needs root.
 export TAKEOVER_VAULT := $(abspath $(VAULT))

@@ -5,6 +5,7 @@ package terraform
 import (
 	"bytes"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,7 +20,9 @@ import (
 	"testing"
 )
 
-// TestTerraform runs the real Terraform and provider, and rewrites the recording.
+var record = flag.Bool("record", false, "replace the recording that TestRecorded replays")
+
+// TestTerraform runs the real Terraform and provider.
 func TestTerraform(t *testing.T) {
 	provider := findProvider(t)
 	ensureTerraform(t)
@@ -60,7 +63,7 @@ func TestTerraform(t *testing.T) {
 	if kept, err := s.client.Logical().Read("theirs/a"); err != nil || kept == nil || kept.Data["k"] != "v" {
 		t.Errorf("what Terraform does not manage: %v %v", kept, err)
 	}
-	if t.Failed() {
+	if t.Failed() || !*record {
 		return
 	}
 	if err := save(recording, requests); err != nil {
