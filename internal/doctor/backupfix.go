@@ -74,6 +74,18 @@ func quoteURL(url string) string {
 	return quote(url)
 }
 
+// editRestoreBlock says what a machine's restore block needs to choose the newest snapshot of s.
+func (s Schedule) editRestoreBlock() string {
+	settings := "url to " + quoteURL(s.URL)
+	if s.RestoreClusterID != "" {
+		settings += " and its cluster_id to " + quote(s.RestoreClusterID)
+	}
+
+	return "ssh -t {node} sudoedit <CONFIG_FILE>  # on every node: set the restore block's " + settings + "\n" +
+		"# The block needs this bucket's endpoint and credentials, and must name no time\n" +
+		"# Then restart each node in turn, and wait until it is unsealed"
+}
+
 // restoreBlockFix makes the restore block choose the newest snapshot.
 func (f Facts) restoreBlockFix(s Schedule) string {
 	flags := "--set server.restore.at="
@@ -86,9 +98,7 @@ func (f Facts) restoreBlockFix(s Schedule) string {
 		flags += " --set server.restore.url=" + quote(s.URL) + "\n" +
 			"# The Secret in server.restore.secretName needs this bucket's endpoint and credentials\n" +
 			f.commands().restart(f.mayRestartEach(), Member{}) + "  # each pod in turn; wait until it is unsealed"
-		edit := "ssh -t {node} sudoedit <CONFIG_FILE>  # on every node: set the restore block's url to " + quoteURL(s.URL) +
-			", remove its setting at, and restart"
-		return f.commands().configure(f.active(), flags, edit)
+		return f.commands().configure(f.active(), flags, s.editRestoreBlock())
 	case s.RestorePinned || s.RestoreClusterID != "":
 		return f.commands().configure(f.active(), flags+" --set server.restore.url=", "")
 	case !slices.ContainsFunc(f.Schedules, f.isKitSchedule):

@@ -49,7 +49,12 @@ func TestPinnedRestoreBlockGetsItsPrefixBack(t *testing.T) {
 	if got := backupCodes(f); got != "warning restore_misconfigured" {
 		t.Fatalf("the findings are %q", got)
 	}
-	if fix := Evaluate(f).Check(Backup).Findings[0].Fix; !strings.Contains(fix, "url to s3://b/prefix,") {
+	if fix := Evaluate(f).Check(Backup).Findings[0].Fix; !strings.Contains(fix, "url to s3://b/prefix") {
 		t.Errorf("the fix is:\n%s", fix)
+	}
+
+	f.Schedules[0].RestoreClusterID = "own-id"
+	if fix := Evaluate(f).Check(Backup).Findings[0].Fix; !strings.Contains(fix, "cluster_id to own-id") {
+		t.Errorf("with another cluster's ID, the fix is:\n%s", fix)
 	}
 }
