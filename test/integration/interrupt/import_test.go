@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -219,12 +220,24 @@ func (f fixture) finish(saved []byte, left map[string]string, unchanged bool) {
 	}
 	leader, client := f.leader()
 	f.must(f.send(f.t.Context(), leader, nil))
-	if _, whole := f.state(); !unchanged && !slices.Equal(slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(whole))) {
-		f.t.Fatalf("the import has left\n%v\nand a whole one has\n%v", slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(whole)))
+	if _, whole := f.state(); !unchanged && !slices.Equal(timelessKeys(left), timelessKeys(whole)) {
+		f.t.Fatalf("the import has left\n%v\nand a whole one has\n%v", timelessKeys(left), timelessKeys(whole))
 	}
 	client.SetToken(f.old.Value(f.t, "app"))
 	if secret, err := client.KVv2("secret").Get(f.t.Context(), "app"); err != nil || secret.Data["password"] != "imported" {
 		f.t.Fatalf("an old token reads %v, %v", secret, err)
 	}
 	restore()
+}
+
+var taskDueTime = regexp.MustCompile(`^(lease/due/work:[^/]+)/\d+/`)
+
+// timelessKeys returns the sorted storage keys, without the times at which background tasks are due.
+// The imported OIDC key is overdue for rotation, so the server soon reschedules that task.
+func timelessKeys(values map[string]string) []string {
+	keys := map[string]bool{}
+	for key := range values {
+		keys[taskDueTime.ReplaceAllString(key, "$1/")] = true
+	}
+	return slices.Sorted(maps.Keys(keys))
 }
