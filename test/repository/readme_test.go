@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 )
 
-// No test runs the README, so its way from Secrets to Strongroom may use only commands of guides that tests run.
+// No test runs the README's first sections, so they may only repeat commands from guides that tests run.
 func TestReadmeRepeatsTestedCommands(t *testing.T) {
 	t.Chdir(root)
 

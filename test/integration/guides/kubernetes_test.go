@@ -72,12 +72,20 @@ spec: {address: "http://vault.vault:8200"}
 EOF
 kubectl wait vaultconnection/default -n default --for=condition=Ready`
 
-// runReadmeExample runs the README's first two blocks.
+// runReadmeExample runs the README's section "Add a secret".
 func runReadmeExample(t *testing.T, s *session) {
 	s.run(t, kubeCreateAppsRole)
 
-	blocks := readPage(t, "../README")
-	commands, manifest := blocks[0].Text, blocks[1].Text
+	var example []string
+	for _, block := range readPage(t, "../README") {
+		if block.Section == "Add a secret" {
+			example = append(example, block.Text)
+		}
+	}
+	if len(example) != 2 {
+		t.Fatalf("the README's example has %d blocks, want commands and a manifest", len(example))
+	}
+	commands, manifest := example[0], example[1]
 
 	s.run(t, "(\n"+commands+"\n) | grep -x correct-horse")
 	s.run(t, "kubectl apply -f - <<EOF\n"+manifest+"\nEOF")
