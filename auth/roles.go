@@ -58,24 +58,6 @@ func DescribeLogin(role *engine.Role, login func(sample string) *engine.Grant) {
 	role.Login = described
 }
 
-// FixAlias describes a role whose logins all get the same alias, with the role's name under nameKey in its metadata.
-// otherKeys says whether a login can add more metadata.
-//
-// Deprecated: use DescribeLogin.
-func FixAlias(role *engine.Role, alias, nameKey string, otherKeys bool) {
-	role.Alias = alias
-	role.Subjects = func(a engine.Alias) ([]string, bool) {
-		for key, value := range a.Metadata {
-			isOtherRole := key == nameKey && value != role.Name
-			isUnexpectedKey := key != nameKey && !otherKeys
-			if isOtherRole || isUnexpectedKey {
-				return nil, false
-			}
-		}
-		return nil, true
-	}
-}
-
 // Bind describes a role by the parameters that restrict its logins. globs says whether "*" is a wildcard in their values.
 func Bind(role *engine.Role, params map[string][]string, globs bool) {
 	var subjects []string

@@ -135,7 +135,6 @@ type Request struct {
 	Work Due // what the engine's Worker is to do, and when
 	// Committer commits apart from the request; only External handlers have it.
 	Committer Committer
-	Desk      Committer // the same value, under its former name
 	Passwords Passwords
 	// Peer are the certificates that the client showed in its TLS handshake, its
 	// own first, whose key it has proved to hold; nobody has verified who signed

@@ -59,11 +59,6 @@ func New() *Handler {
 	return h
 }
 
-// Built reports whether the binary contains the UI.
-//
-// Deprecated: Every binary does.
-func (h *Handler) Built() bool { return len(h.files) > 0 }
-
 // part is something that was made elsewhere and is in this program.
 type part struct {
 	Name    string `json:"name"`

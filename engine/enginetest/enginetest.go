@@ -95,7 +95,6 @@ func (m *Mounted) once(op engine.Operation, path string, raw []byte, query map[s
 	req.Operation, req.Path, req.Data, req.Body, req.Memo = op, path, data, raw, memo
 	if route.External {
 		req.Committer = m.Committer()
-		req.Desk = req.Committer
 	}
 	if m.Before != nil {
 		m.Before(req)

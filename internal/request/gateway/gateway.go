@@ -249,7 +249,6 @@ func (g *Gateway) runExternalHandler(ctx context.Context, v *visit) (*Response, 
 	}
 	v.engReq.Storage, v.engReq.Passwords = v.storageView(), passwords{v.Tx, v.Namespace}
 	v.engReq.Committer = committer{g, v.Namespace, v.Mount.Entry.UUID}
-	v.engReq.Desk = v.engReq.Committer
 	storage.MarkExternal(ctx)
 	resp, err := g.runHandler(ctx, v)
 	if err != nil {

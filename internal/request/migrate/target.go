@@ -83,7 +83,6 @@ func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engin
 	return t.writer.runInBatch(ctx, func(tx *storage.Tx) error {
 		req := gateway.EngineRequest(tx, t.ns.id, t.mount)
 		req.Committer = committer{req}
-		req.Desk = req.Committer
 		return do(ctx, req)
 	})
 }
