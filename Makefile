@@ -45,7 +45,7 @@ GOROUTINES = $(or $(shell git grep --untracked --no-color -lE '^\s*go |\.Go\b|\.
 	':!test' ':!build' ':!internal/cluster' ':!internal/agent'),$(error The race targets need a git checkout))
 CONCURRENT = ./internal/cluster/... ./internal/agent/... $(sort $(patsubst %/,./%,$(dir $(GOROUTINES))))
 RACE_CORE  = $(filter ./internal/storage/% ./internal/backup/% ./internal/cluster/% ./internal/request/gateway,$(CONCURRENT))
-RACE_SUITE = $(filter-out $(RACE_CORE),$(filter ./internal/% ./auth/% ./operator/eventstream,$(CONCURRENT)))
+RACE_SUITE = $(filter-out $(RACE_CORE) ./internal/engine% ./internal/operator% ./internal/settings% ./internal/cli/kubectl%,$(filter ./internal/%,$(CONCURRENT)))
 
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
@@ -209,7 +209,7 @@ soak: ## run the operator under faults for SOAK_MINUTES (10), and check every re
 # The soak test gets frequent compactions. IDLE_MINUTES (11) covers two of the operator's status updates.
 kine: export STRONGROOM_TEST_KINE = 1
 kine: need-root ## test the operator on K3s' datastore, Kine with SQLite, and count what an idle installation writes there
-	@$(WITH_TOOLS) go test -count=1 -timeout 30m ./operator
+	@$(WITH_TOOLS) go test -count=1 -timeout 30m ./internal/operator
 	STRONGROOM_TEST_COMPACTION=10s SOAK_MINUTES=$${SOAK_MINUTES:-3} go test -tags faults,release -count=1 -timeout 0 -v ./test/integration/soak
 	IDLE_MINUTES=$${IDLE_MINUTES:-11} go test -tags release -count=1 -timeout 0 -v ./test/integration/idle
 

@@ -22,8 +22,8 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/strongroom/strongroom/operator"
-	"github.com/strongroom/strongroom/operator/vaultclient"
+	"github.com/strongroom/strongroom/internal/operator"
+	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 
 func main() {

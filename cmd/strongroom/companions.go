@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/csi"
 	"github.com/strongroom/strongroom/internal/injector"
+	"github.com/strongroom/strongroom/internal/operator/plugin"
 	"github.com/strongroom/strongroom/internal/server"
-	"github.com/strongroom/strongroom/operator/plugin"
 )
 
 // companions returns the subcommands that deliver secrets to workloads.

@@ -19,9 +19,9 @@ import (
 	"github.com/strongroom/strongroom/internal/csi"
 	"github.com/strongroom/strongroom/internal/injector"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
+	"github.com/strongroom/strongroom/internal/operator/plugin"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/server/diagnose"
-	"github.com/strongroom/strongroom/operator/plugin"
 )
 
 var update = flag.Bool("update", false, "write the tables of docs/reference/commands.md again")

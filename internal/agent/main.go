@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/render"
 	"github.com/strongroom/strongroom/internal/base/systemd"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // program holds what differs between the agent and the proxy.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // A commandLine has the words after a command's name, sorted by their role.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // addFile adds the keys of a JSON object or a .env file. The content decides which, because a pipe has no name.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // MaxTyped bounds what is read from stdin as a token, share or password.

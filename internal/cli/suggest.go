@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // synonyms are the commands and types that a word may stand for, although they are spelled differently.

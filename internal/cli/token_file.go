@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // tokenFile is the path of the file that keeps the token between commands: ~/.vault-token, which Vault's

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/hcl"
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // TokenKeeper keeps the token between commands.

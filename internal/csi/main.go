@@ -23,8 +23,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/socket"
 	"github.com/strongroom/strongroom/internal/csi/volume"
 	"github.com/strongroom/strongroom/internal/kube"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // Process holds the version and output streams of the running binary.

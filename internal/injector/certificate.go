@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Lifetime and renewal window of the generated certificate. The CA is valid ten times as long as the certificate.

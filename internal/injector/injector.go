@@ -23,7 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/injector/patch"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 const usage = `Usage: vault injector [options]

@@ -25,7 +25,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/base/timing"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // CheckSettings validates a mount's kubernetes_host, kubernetes_ca_cert and token. tokenParam names the token in errors.

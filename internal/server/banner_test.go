@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 )
 
 func tlsFor(roots *x509.CertPool, name string) *tls.Config {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 )
 
 // chartConfigs are the configurations that the well-known chart's values render: the default of each mode, and with everything that its comments

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // chartConfig is the mounted ConfigMap. A pod runs on a copy of it, which the next start replaces.

@@ -23,11 +23,11 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/socket"
+	"github.com/strongroom/strongroom/internal/settings/telemetry"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/settings/socket"
-	"github.com/strongroom/strongroom/settings/telemetry"
 )
 
 // Config is everything a server is told before it starts, from files, the environment and flags, complete and checked: no field waits for a default.

@@ -14,8 +14,8 @@ import (
 	"unicode/utf16"
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 )
 
 // write makes name in a temporary directory, which becomes the working directory, so that messages show plain names.

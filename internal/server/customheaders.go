@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 var statusKey = regexp.MustCompile(`^(default|[1-5](xx|\d\d))$`)

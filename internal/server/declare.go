@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/declare"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // initialize decodes initialize "NAME" { request "NAME" { … } }. Neither a warning nor an error shows what data holds.

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/strongroom/strongroom/internal/server/pluginconfig"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 type decoder struct {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/join"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/telemetry"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/telemetry"
 )
 
 // The keys of every block, as Vault documents them. A key that is missing here is warned of as unknown.

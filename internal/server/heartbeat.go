@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/doctor/heartbeat"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // setHeartbeat never fails, because a mistake in monitoring must not cause an outage. The log and the doctor report it.

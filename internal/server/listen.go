@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/strongroom/strongroom/internal/base/tcpport"
-	"github.com/strongroom/strongroom/settings/socket"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/settings/socket"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Certificates are those that a listener shows and trusts. They come from files, which may change while it serves.

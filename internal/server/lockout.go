@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/core/lockout"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // userLockout decodes user_lockout "NAME" { … } (developer.hashicorp.com/vault/docs/configuration/user-lockout).

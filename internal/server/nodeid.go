@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // nodeIDFile is the file, inside the storage's path, with the id a node gave itself. It is there from the first start on, as a node

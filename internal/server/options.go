@@ -9,10 +9,10 @@ import (
 	"strconv"
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/settings/telemetry"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/telemetry"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // Options are the flags of the server command.

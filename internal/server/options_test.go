@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 )
 
 func TestParseOptions(t *testing.T) {

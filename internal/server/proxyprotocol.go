@@ -10,7 +10,7 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // ProxyProtocol says which peers may send a PROXY header, version 1 or 2. The zero value accepts none.

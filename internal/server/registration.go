@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/registration"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // ServiceRegistration is the stanza service_registration "kubernetes": this server's pod is labelled with its state.

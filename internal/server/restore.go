@@ -10,8 +10,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/settings"
 )
 
 // restore decodes restore "aws-s3" { … }. Unknown settings are errors: a misspelled "at" would restore another snapshot.

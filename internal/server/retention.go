@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/observe/audit"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 const recommendedMinRetention = 7 * 24 * time.Hour

@@ -38,10 +38,10 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
+	"github.com/strongroom/strongroom/internal/settings/logs"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
-	"github.com/strongroom/strongroom/settings/logs"
+	"github.com/strongroom/strongroom/internal/usertext"
 	"github.com/strongroom/strongroom/ui"
-	"github.com/strongroom/strongroom/usertext"
 )
 
 // Main is the server command: it runs a node until ctx ends and returns the

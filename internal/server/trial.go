@@ -18,9 +18,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
-	"github.com/strongroom/strongroom/settings"
 )
 
 // trialDirectory holds a trial's data, inside the storage directory. A node cannot tell a cloned volume from the original,

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 func TestTrialTakesPrecedence(t *testing.T) {

@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // The values of enable_unauthenticated_access.

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/socket"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/socket"
 )
 
 const tlsPrefix = "tls_"

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cluster/founding"
-	"github.com/strongroom/strongroom/settings/socket"
+	"github.com/strongroom/strongroom/internal/settings/socket"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )

@@ -17,13 +17,13 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/auth/kubernetes"
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/kv"
+	"github.com/strongroom/strongroom/internal/auth/kubernetes"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/kv"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/test/bench/tokenreview"

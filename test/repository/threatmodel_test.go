@@ -95,8 +95,8 @@ func TestThreatModelNamesItsTests(t *testing.T) {
 func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 	t.Chdir(root)
 	public := map[string]string{
-		"engine/pki/issuer.go":                             "names of certificates' subjects",
-		"engine/pki/trust.go":                              "names of certificates' subjects",
+		"internal/engine/pki/issuer.go":                    "names of certificates' subjects",
+		"internal/engine/pki/trust.go":                     "names of certificates' subjects",
 		"internal/cli/commands/engines/pki_issue.go":       "certificates",
 		"internal/cli/commands/engines/pki_verify.go":      "names and key IDs of certificates",
 		"internal/cli/commands/engines/pkihealth/mount.go": "names of certificates' subjects",
@@ -107,9 +107,9 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cluster/unseal/monitor.go":               "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/rewrap.go":                "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/verify/rehearse.go":              "wrapped keys and an encrypted record, as a snapshot has them",
-		"engine/pki/expiry.go":                             "names in certificates",
-		"auth/cert/ocsp.go":                                "names in certificates",
-		"auth/cert/ocspparse.go":                           "hashes of a CA's name and public key",
+		"internal/engine/pki/expiry.go":                    "names in certificates",
+		"internal/auth/cert/ocsp.go":                       "names in certificates",
+		"internal/auth/cert/ocspparse.go":                  "hashes of a CA's name and public key",
 		"internal/core/policy/inspect.go":                  "rules of two versions of a policy",
 		"internal/observe/audit/listings.go":               "answers to LIST, both made by the server",
 		"internal/request/accessapi/dryrun.go":             "rows of a report",

@@ -8,8 +8,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/base/tcpport"
-	"github.com/strongroom/strongroom/settings/socket"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/settings/socket"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 func listen(l config.Listener) (listener net.Listener, err error) {

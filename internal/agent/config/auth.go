@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // Auth is the auto_auth block: how the agent logs in, and where it writes the token.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/logs"
-	"github.com/strongroom/strongroom/settings/telemetry"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/logs"
+	"github.com/strongroom/strongroom/internal/settings/telemetry"
 )
 
 // Config is the configuration of an agent or proxy. Load fills in all defaults.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/socket"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/socket"
 )
 
 // Listener is a listener block. The agent accepts requests at the block's address and forwards them to the server.

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/settings/telemetry"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/settings/telemetry"
 )
 
 func (d *decoder) rootSetters() settings.Setters {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/files"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // Template is a template that is rendered to a file or an environment variable.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // errAbort makes the template library stop. The real error is stored in templateState.last.err.

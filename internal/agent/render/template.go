@@ -16,7 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // templateState holds a template and the state that is kept from one rendering to the next. Only the Renderer's goroutine uses it.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // authMethod logs in with one type of credentials. It caches the credentials, so it can log in again after the credential files

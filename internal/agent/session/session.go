@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/operator/throttle"
+	"github.com/strongroom/strongroom/internal/operator/throttle"
 )
 
 // maxCheckInterval limits how long a sink keeps a token that was revoked, or lost in a restore.

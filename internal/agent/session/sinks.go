@@ -23,7 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // writeSinks writes the token from a login response to every sink. It retries failed writes, because the public key for an

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // The client library fails if it cannot parse a file named in its environment variables. If it cannot parse the client

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Entry is one NAME=value assignment.

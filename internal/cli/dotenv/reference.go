@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 const literalPrefix = "literal:"

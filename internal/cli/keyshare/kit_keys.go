@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 func PGPKeys(files []string) ([]string, error) {

@@ -3,8 +3,8 @@ package active_test
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // A new Session finds everything as the last one left it.

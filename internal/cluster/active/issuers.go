@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/strongroom/strongroom/engine/pki"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/engine/pki"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"

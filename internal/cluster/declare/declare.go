@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Plan is the ordered list of declared requests. A nil Plan is empty.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/kubernetes"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/kubernetes"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // NodeID returns the node ID that this server stored. If there is none, NodeID returns the ID that Vault stored. It returns "" if

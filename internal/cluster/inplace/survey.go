@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // peerSurvey holds the responses of the members of Vault's cluster.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // TLS returns the configuration for calling a target's API. ca, cert and key are PEM. An empty ca selects the system's CAs.

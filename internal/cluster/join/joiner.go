@@ -21,7 +21,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
@@ -29,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 

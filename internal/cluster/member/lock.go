@@ -3,7 +3,7 @@ package member
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Lock serializes the changes of a node's membership or seal state: init, unseal, join and restore.

@@ -3,7 +3,7 @@ package member
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Raft uses a new list of voters before it commits it. If most of them cannot write, the change can be neither committed nor

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and the plugin did not get the request: try again")

@@ -14,7 +14,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
@@ -29,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/join"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // checkNoData refuses to found a second cluster beside a node that is known to have data.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"

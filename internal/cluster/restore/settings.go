@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/timing"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const (

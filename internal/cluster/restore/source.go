@@ -12,7 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Source is the restore block of the configuration. Settings that are empty come from the AWS_* variables.

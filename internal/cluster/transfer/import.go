@@ -6,9 +6,9 @@ import (
 	"errors"
 	"io"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"

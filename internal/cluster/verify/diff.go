@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/kv"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/engine/kv"
 )
 
 // The ways in which a secret can differ.

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/internal/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -5,7 +5,7 @@ import (
 	"encoding/base32"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // A signed-in user sets up or replaces an authenticator app in two requests. The first request stores nothing, so the old app keeps

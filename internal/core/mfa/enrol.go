@@ -3,7 +3,7 @@ package mfa
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // enroller describes the caller who wants to add a factor for a user. The zero value is a caller with only that user's token, which a

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/passkey"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Signed-in users can add and delete their own passkeys. A token must not be enough to add a passkey: the token might have been

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/core/passkey"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 type PasskeyConfig struct {

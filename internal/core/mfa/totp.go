@@ -14,8 +14,8 @@ import (
 	"github.com/pquerna/otp/hotp"
 	"github.com/pquerna/otp/totp"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 type TOTPConfig struct {

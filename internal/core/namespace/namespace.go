@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // RootID is the id of the namespace that every server begins with. Its path is "".

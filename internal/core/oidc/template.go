@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 	"github.com/strongroom/strongroom/internal/storage"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/catalog"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // Import implements takeover.Importer. The plugin defines the format of its records, so the records are copied unchanged.

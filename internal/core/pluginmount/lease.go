@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 

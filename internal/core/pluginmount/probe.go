@@ -6,9 +6,9 @@ import (
 	"maps"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )

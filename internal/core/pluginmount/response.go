@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 

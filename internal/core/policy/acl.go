@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const rootName = "root"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 var operations = []engine.Operation{engine.Create, engine.Read, engine.Update, engine.Delete, engine.List, engine.Patch}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"text/template"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/templatelimit/templatelimittest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func TestEveryListFilterFunctionIsBounded(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Parse reads a policy in HCL or JSON. Its error names the line and path at

@@ -1,6 +1,6 @@
 package policy
 
-import "github.com/strongroom/strongroom/engine"
+import "github.com/strongroom/strongroom/internal/engine"
 
 // Recovers reports whether the rule that decides op on path has the capability recover, and whether it constrains parameters.
 func (a *ACL) Recovers(op engine.Operation, path string) (granted, constrained bool) {

@@ -1,6 +1,6 @@
 package policy
 
-import "github.com/strongroom/strongroom/engine"
+import "github.com/strongroom/strongroom/internal/engine"
 
 // Rules returns the merged rules of all policies, one per path, highest priority first. A root ACL allows everything and has no rules.
 func (a *ACL) Rules() (rules []Rule, root bool) {

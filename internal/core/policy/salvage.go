@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 type Salvaged struct {

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Stored policies are read with Salvage, so it must agree with Parse on every text that Parse accepts.

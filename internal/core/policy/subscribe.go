@@ -5,7 +5,7 @@ import (
 
 	"github.com/ryanuber/go-glob"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Follows says whether the caller may be told that what is read at path has changed, whatever changed it: whoever may read it as often as it likes

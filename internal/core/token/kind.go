@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // The types of tokens. A service token is stored; a batch token is all in itself.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // Since 1.10, Vault stores a short token but gives its client a long one: "hvs." and the base64url of a protobuf message

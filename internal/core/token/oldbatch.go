@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // LeaseKind is the kind of tokens in the due index.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

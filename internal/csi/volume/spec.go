@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // Spec describes the content of a volume, and how its pod logs in.

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/kube"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 const usage = `Usage: strongroom tls ensure -secret=NAME [options]

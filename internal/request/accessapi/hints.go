@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const maxHints = 20

@@ -18,8 +18,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )

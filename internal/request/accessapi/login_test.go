@@ -12,11 +12,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func wantOmission(t *testing.T, omissions []string, part string) {

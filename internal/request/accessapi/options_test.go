@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Requests and reports agree on what a policy's options allow in a template's value.

@@ -3,8 +3,8 @@ package accessapi_test
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func TestReview(t *testing.T) {

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // visitTokenRoles visits each token role, and a variant of it for each entity that its tokens can act as.

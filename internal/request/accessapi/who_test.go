@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func (s server) kubernetesRole(name, namespaces, accounts, policies string) {

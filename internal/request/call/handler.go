@@ -3,7 +3,7 @@ package call
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Handler is an engine.Handler for a system mount. It also receives the Call.

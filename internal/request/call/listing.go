@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // PassesFilters reports whether the caller may read each filter's path for key, or list that path if key is a folder.

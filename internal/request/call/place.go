@@ -3,13 +3,13 @@ package call
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Realm holds the stores of one namespace. Safe for concurrent use.

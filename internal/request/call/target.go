@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Target is a routed request as policies see it. The gateway and the access reports share it, so that they agree.

@@ -3,8 +3,8 @@ package discovery
 import (
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // collection is the named records of one kind in a mount.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // How well the last segment of a name matches the query, best first.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // visitRecords calls found for the names that a list of the collection's folder would show to the caller.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/auth/approle"
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/pki"
-	"github.com/strongroom/strongroom/engine/transit"
+	"github.com/strongroom/strongroom/internal/auth/approle"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/pki"
+	"github.com/strongroom/strongroom/internal/engine/transit"
 	"github.com/strongroom/strongroom/internal/request/discovery"
 )
 

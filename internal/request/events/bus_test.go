@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func numbered(n int) *Event { return &Event{Event: engine.Event{Path: fmt.Sprint(n)}} }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func sample() *Event {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func TestSelect(t *testing.T) {

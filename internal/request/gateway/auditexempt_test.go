@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const exemptions = `{"audit_non_hmac_request_keys":["id","token","pin","ttl"],"audit_non_hmac_response_keys":["id","token","pin"]}`

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Records say whom a token stands for and what that adds; of a wrapped answer,

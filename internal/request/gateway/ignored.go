@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // warnIgnoredParams reports the ignored parameters to the client.

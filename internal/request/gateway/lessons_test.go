@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // torn is an auth method with a bug: its login grants a token and fails.

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, " +

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // A cached listing belongs to one mount in one namespace, needs the right to list, and follows every change.

@@ -1,6 +1,6 @@
 package gateway
 
-import "github.com/strongroom/strongroom/engine"
+import "github.com/strongroom/strongroom/internal/engine"
 
 // Limits of a request that needs no token.
 const (

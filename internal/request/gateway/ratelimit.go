@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/quota"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // respond finishes a request whose last attempt returned resp and err, and audits the response.

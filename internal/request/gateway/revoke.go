@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/core/lease"
@@ -17,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )

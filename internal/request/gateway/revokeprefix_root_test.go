@@ -5,8 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Vault 2.0.1 revokes these too, although they have no TTL.

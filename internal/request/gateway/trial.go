@@ -3,8 +3,8 @@ package gateway
 import (
 	"errors"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/egress"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // errTrial is a client's error, so that nothing retries the request.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // unsupportedParameter is a Vault or OpenBao parameter that no route here declares, and that is not safe to ignore.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/base/minjson"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

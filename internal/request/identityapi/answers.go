@@ -1,6 +1,6 @@
 package identityapi
 
-import "github.com/strongroom/strongroom/engine"
+import "github.com/strongroom/strongroom/internal/engine"
 
 // These types describe the answers of identity/ for the OpenAPI document. Tests check the answers against them.
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // A renewal brings external groups to what the method says by then, and leaves the others alone; it makes no entity.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const authenticators = "identity/mfa/authenticators/"

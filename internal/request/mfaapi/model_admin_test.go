@@ -3,7 +3,7 @@ package mfaapi_test
 import (
 	"slices"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // This file defines the actions that TestModel performs as an administrator. A user's factors are reset by admin-destroy, or by

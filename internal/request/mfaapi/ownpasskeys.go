@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/passkey"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

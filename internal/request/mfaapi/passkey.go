@@ -3,10 +3,10 @@ package mfaapi
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/passkey"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/passkey/passkeytest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const site = "https://vault.example.com:8200"

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )

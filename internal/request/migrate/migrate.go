@@ -13,10 +13,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/stage"

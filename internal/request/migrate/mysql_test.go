@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )

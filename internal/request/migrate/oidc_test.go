@@ -24,8 +24,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )

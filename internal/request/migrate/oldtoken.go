@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // oldToken mirrors the document in which the old server stores a token. Durations are nanoseconds.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 

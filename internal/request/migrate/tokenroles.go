@@ -3,11 +3,11 @@ package migrate
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/auth"
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
-	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

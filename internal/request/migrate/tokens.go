@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/storage"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/oidc"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
 )

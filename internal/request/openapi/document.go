@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/schema"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/schema"
 )
 
 // Document is an OpenAPI 3.0 document in the making. It is for one goroutine.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/kv"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/kv"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/events"
 	"github.com/strongroom/strongroom/internal/storage"

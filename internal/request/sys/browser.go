@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/browser"
 	"github.com/strongroom/strongroom/internal/request/call"
 )

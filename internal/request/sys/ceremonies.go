@@ -3,7 +3,7 @@ package sys
 import (
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // ceremonyRoutes give the collecting of key shares its place among the routes, for

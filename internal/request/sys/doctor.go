@@ -3,8 +3,8 @@ package sys
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/doctor"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func doctorRoutes(report func(ctx context.Context, cached bool) (doctor.Report, error)) []engine.Route {

@@ -3,7 +3,7 @@ package sys
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // eventRoutes declare sys/events/subscribe (https://developer.hashicorp.com/vault/docs/concepts/events) for authorization

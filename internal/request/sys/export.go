@@ -1,8 +1,8 @@
 package sys
 
 import (
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 )
 
 // ExportInput specifies who can decrypt an export.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/mfa"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/identityapi"
 	"github.com/strongroom/strongroom/internal/request/mfaapi"
 	"github.com/strongroom/strongroom/internal/request/oidcapi"

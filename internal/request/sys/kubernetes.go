@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/consumer"
 )

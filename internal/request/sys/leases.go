@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/auth"
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 	"github.com/strongroom/strongroom/internal/storage"

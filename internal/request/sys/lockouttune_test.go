@@ -5,9 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/lockout"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // A mount says itself when it locks out, from the next login on.

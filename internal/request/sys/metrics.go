@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/password"
 	"github.com/strongroom/strongroom/internal/core/policy"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/password"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

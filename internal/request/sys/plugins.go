@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/password"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/namespace"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/password"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 

@@ -3,7 +3,7 @@ package sys
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // sanitizedRoutes serve this node's configuration, without secrets

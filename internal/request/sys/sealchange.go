@@ -1,6 +1,6 @@
 package sys
 
-import "github.com/strongroom/strongroom/engine"
+import "github.com/strongroom/strongroom/internal/engine"
 
 // sealChangeRoutes declare sys/seals. Package httpapi serves them, like ceremonyRoutes.
 func sealChangeRoutes() []engine.Route {

@@ -3,8 +3,8 @@ package sys
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // snapshotRoutes declare sys/storage/raft/snapshot and its siblings, for authorization and help. Their bodies are

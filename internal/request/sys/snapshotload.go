@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 )

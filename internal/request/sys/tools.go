@@ -12,8 +12,8 @@ import (
 	"hash"
 	"strconv"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/param"
 )
 
 // maxRandom is the most random bytes a request gets, as in Vault.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 func TestTokenRoleAPI(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
-	"github.com/strongroom/strongroom/settings"
-	"github.com/strongroom/strongroom/usertext/spelling"
+	"github.com/strongroom/strongroom/internal/settings"
+	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 
 // Vault's exit codes.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/server"
-	"github.com/strongroom/strongroom/settings/socket"
+	"github.com/strongroom/strongroom/internal/settings/socket"
 )
 
 func checkListeners(ctx context.Context, c *server.Config) (out []result) {

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // Requests without a valid token are audited too, so a stranger could rotate the whole audit log away in seconds.

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // serveBootstrap serves a joining node, whose challenge response replaces a token.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/storage"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/observe/inspect"

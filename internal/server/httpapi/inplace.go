@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/founding"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 const (

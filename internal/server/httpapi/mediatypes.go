@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // oidcForms matches the paths that receive OpenID Connect forms: the login callback, and this server's provider endpoints.

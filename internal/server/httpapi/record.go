@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // recorded has serve answer x, what it does and answers being recorded by s: the

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"net/http"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )

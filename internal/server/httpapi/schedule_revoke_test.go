@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/auth/approle"
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/auth/approle"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // leasingEngine issues leases and stores nothing itself, so only the server's records of a lease can count as a change.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/auth/approle"
+	"github.com/strongroom/strongroom/internal/auth/approle"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/metrics"

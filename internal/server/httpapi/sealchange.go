@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // sealPaths returns the paths that show and change the cluster's seals. A listener that allows a rekey without a

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/auth/userpass"
+	"github.com/strongroom/strongroom/internal/auth/userpass"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/node"

@@ -8,11 +8,11 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/founding"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
 

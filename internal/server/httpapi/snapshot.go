@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage"

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/httplog"
 	"github.com/strongroom/strongroom/internal/storage"
 )

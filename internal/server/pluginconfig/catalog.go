@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/core/catalog"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // Catalog builds the plugin catalog from the secret, auth and database blocks. An invalid block is skipped

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/pluginhost"
-	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/internal/settings"
 )
 
 // Settings are the top-level settings for plugins of every type.

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/server/pluginconfig"
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
-	"github.com/strongroom/strongroom/settings"
 )
 
 // oldSealToken is the environment variable with the token for the old cluster's transit seal.

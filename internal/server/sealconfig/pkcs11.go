@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/storage/seal/hsmconfig"
 	"github.com/strongroom/strongroom/internal/storage/seal/kmsplugin"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

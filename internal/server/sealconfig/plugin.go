@@ -8,9 +8,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/server/pluginconfig"
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/kmsplugin"
-	"github.com/strongroom/strongroom/settings"
 )
 
 type sealPlugin struct {

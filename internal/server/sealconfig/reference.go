@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // readReference returns the content of file://PATH or env://NAME, or else value itself. Its errors never contain the content.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/settings"
 )
 
 // Stanza is one seal "TYPE" { … } block. Its parameters hold keys and tokens: they are never printed.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/egress"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/engine/kv"
+	"github.com/strongroom/strongroom/internal/engine/kv"
 	"github.com/strongroom/strongroom/internal/storage/exportfile"
 )
 

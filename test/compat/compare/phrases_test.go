@@ -60,15 +60,15 @@ var phrases = []struct{ text, client string }{
 // unrecordedPhrases are shared too, but no recording requires them. Most are warnings, or need a terminal, an auto seal or a cluster.
 var unrecordedPhrases = []struct{ text, client, file string }{
 	{"(will be hidden):", "expect scripts that type a key share or a password", "internal/cli/prompt.go"},
-	{"Invalid path for a versioned K/V secrets engine", "Ansible's Vault modules, which then ask for the data/ path", "engine/kv/v2.go"},
-	{"keys haven't been configured yet", terraform, "engine/ssh/ca.go"},
-	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/ca.go"},
+	{"Invalid path for a versioned K/V secrets engine", "Ansible's Vault modules, which then ask for the data/ path", "internal/engine/kv/v2.go"},
+	{"keys haven't been configured yet", terraform, "internal/engine/ssh/ca.go"},
+	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "internal/engine/ssh/ca.go"},
 	{"Recovery Key", initShell, "internal/cli/commands/operator/init.go"},
 	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
 	{"preflight capability check returned 403", "none that we know. People search for these words", "internal/request/sys/ui.go"},
 	{"invalid mount accessor", hvacTests, "internal/request/identityapi/identity.go"},
 	{"unknown audit backend", hvacTests, "internal/observe/audit/admin.go"},
-	{"invalid 'tls_min_version'", hvacTests, "auth/ldapconn/server.go"},
+	{"invalid 'tls_min_version'", hvacTests, "internal/auth/ldapconn/server.go"},
 	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/transfer/snapshots.go"},
 }
 

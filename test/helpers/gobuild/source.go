@@ -27,7 +27,7 @@ func Root() (string, error) {
 }
 
 // sources are what the binaries and manifests are built from. The list leaves out the root itself, whose .git changes all the time.
-var sources = []string{"go.mod", "go.sum", "api", "auth", "cmd", "config", "engine", "internal", "operator", "settings", "usertext", "ui/dist", "ui/ui.go"}
+var sources = []string{"go.mod", "go.sum", "api", "cmd", "config", "internal", "ui/dist", "ui/ui.go"}
 
 // TrackSources makes the product's sources an input of the running test.
 //

@@ -1,7 +1,7 @@
 // Command prose prints the sentences that people read, for proofreading. Each line starts with its file and line number.
 //
 //	go run ./test/helpers/prose -kind docs -n 30 -seed 1
-//	go run ./test/helpers/prose -kind messages engine/kv
+//	go run ./test/helpers/prose -kind messages internal/engine/kv
 //	go run ./test/helpers/prose -kind comments -since e0fdd71 internal/agent
 //
 // Arguments are git pathspecs. Run it in the root of the repository.

@@ -14,7 +14,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/internal/operator/vaulttest"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
@@ -47,7 +47,7 @@ func TestOperatorRunsOnWhatTheChartGrants(t *testing.T) {
 	if err := cp.WaitServiceAccount(t.Context(), "longhorn-system", "default"); err != nil {
 		t.Fatal(err)
 	}
-	const resources = "../../../operator/testdata/walkthrough.yaml"
+	const resources = "../../../internal/operator/testdata/walkthrough.yaml"
 	for name, set := range map[string]string{"over the cluster": "watchNamespaces=null", "with Roles only": "watchNamespaces={longhorn-system,myapp}"} {
 		rendered, err := operatorChart.template(t, "--set", set, "--set", "crds.install=false", "--no-hooks")
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 func TestOperatorMetricsExist(t *testing.T) {
 	has := make(map[string]bool)
 	named := regexp.MustCompile(`"(strongroom_operator_[a-z_]+)"`)
-	err := filepath.WalkDir("../../../operator", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../../internal/operator", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/openapi"
 	"github.com/strongroom/strongroom/internal/request/openapi/openapitest"
 	"github.com/strongroom/strongroom/internal/request/sys"

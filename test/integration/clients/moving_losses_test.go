@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // limitedMirror is one process that syncs repeatedly, with tokens that the test can restrict.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/internal/engine/rotation"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 

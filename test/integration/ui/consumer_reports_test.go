@@ -14,8 +14,8 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/strongroom/strongroom/operator/consumers"
-	"github.com/strongroom/strongroom/operator/vaultclient"
+	"github.com/strongroom/strongroom/internal/operator/consumers"
+	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 
 // told is what the steps have the operator's reporter tell a server, as one service account.

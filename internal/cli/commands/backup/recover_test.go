@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 

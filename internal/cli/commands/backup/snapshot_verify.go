@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
 	"github.com/strongroom/strongroom/internal/cluster/verify"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const snapshotVerifyHelp = `

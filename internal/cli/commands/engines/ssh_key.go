@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 func (s *sshLogin) loginWithCertificate(ctx context.Context, c *cli.Call, client *api.Client, target sshTarget) error {

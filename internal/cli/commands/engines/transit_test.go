@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/engine/transit/keywrap"
+	"github.com/strongroom/strongroom/internal/engine/transit/keywrap"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // mergeEdits returns the file to edit: indented JSON with both sides' changes to base. A key that they changed differently

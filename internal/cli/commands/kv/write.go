@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine/kv/mergepatch"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/engine/kv/mergepatch"
 )
 
 func putCommand() *cli.Command {

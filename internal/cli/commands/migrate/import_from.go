@@ -14,11 +14,11 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/agent/trust"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // oldServer holds the flags of `operator import -from`. They describe the running server to copy.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // inPlaceOptions are the flags of `operator import -in-place`.

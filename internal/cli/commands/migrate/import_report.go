@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // countLabels maps keys of Report.Counts to display labels. The keys cannot be renamed, because they are part of the JSON output.

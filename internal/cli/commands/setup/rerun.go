@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/keyshare"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const passKitAdvice = `Use "kubectl exec -i", and end the command with "< recovery-kit.yaml"`

@@ -3,10 +3,10 @@ package activetest
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/auth/approle"
-	"github.com/strongroom/strongroom/auth/userpass"
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/auth/approle"
+	"github.com/strongroom/strongroom/internal/auth/userpass"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/engine"
 )
 
 // StartMethods is Start with the AppRole role "app", and the userpass user "ada" whose password is "right".

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine/schema"
+	"github.com/strongroom/strongroom/internal/engine/schema"
 )
 
 // Document is a parsed OpenAPI document. Safe for concurrent use.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage/seal/restkms"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Credentials select one identity, the first that is configured: client secret, certificate, federated token or managed identity.

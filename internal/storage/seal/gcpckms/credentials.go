@@ -17,7 +17,7 @@ import (
 	"golang.org/x/oauth2/google"
 
 	"github.com/strongroom/strongroom/internal/storage/seal/restkms"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 const scope = "https://www.googleapis.com/auth/cloud-platform"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 func checkIssuerExpiry(_ context.Context, r *run) {

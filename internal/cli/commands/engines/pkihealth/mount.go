@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/usertext"
+	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // mount is the engine being checked. It caches responses, so that checks share requests.

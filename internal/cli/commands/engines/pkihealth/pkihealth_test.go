@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/usertext"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
-	"github.com/strongroom/strongroom/usertext"
 )
 
 func TestMain(m *testing.M) { testenv.Main(m) }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is a

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/core/gainedrights"
+	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // gainCheck collects the policies and mounts of one full sync. A policy can name the mounts of a namespace that is copied later.

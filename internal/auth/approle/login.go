@@ -1,0 +1,129 @@
+package approle
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/auth"
+	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// errInvalid is the answer to a wrong role id and to a wrong secret id alike.
+func errInvalid() error { return engine.BadLogin("invalid role or secret ID") }
+
+// loginRole is the name of the role that a login is for; "" if there is none.
+func (m *Method) loginRole(ctx context.Context, req *engine.Request) string {
+	key, err := m.key.get(ctx, req)
+	if err != nil {
+		return ""
+	}
+	name, _, err := m.roleOf(ctx, req, key, req.Data.String("role_id"))
+	if err != nil {
+		return ""
+	}
+	return name
+}
+
+// login exchanges a role id and a secret id for a token. What it counts of the
+// secret id's uses is written with the token.
+func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	id, secret := req.Data.String("role_id"), req.Data.String("secret_id")
+	if strings.TrimSpace(id) == "" {
+		return nil, engine.Invalidf("missing role_id")
+	}
+	key, err := m.key.get(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	name, r, err := m.roleOf(ctx, req, key, id)
+	if err != nil {
+		return nil, err
+	}
+	if r.BindSecretID && strings.TrimSpace(secret) == "" {
+		return nil, engine.Invalidf("missing secret_id")
+	}
+	g := r.Token.Grant()
+	if r.BindSecretID {
+		f, err := r.secretID(ctx, req, key, secret)
+		if err != nil {
+			return nil, err
+		}
+		if f.secretID == nil || name == "" {
+			return nil, errInvalid()
+		}
+		if !auth.Within(f.CIDRs, req.Remote.Addr()) {
+			return nil, engine.Invalidf("the secret ID's CIDR restrictions do not allow this source address")
+		}
+		if err := f.use(req); err != nil {
+			return nil, err
+		}
+		g.Metadata = maps.Clone(f.Metadata)
+		var overlap bool // the role's networks may have been narrowed since the secret ID was generated
+		if g.BoundCIDRs, overlap = auth.Intersect(f.TokenCIDRs, g.BoundCIDRs); !overlap {
+			return nil, engine.ErrDenied
+		}
+	}
+	if !auth.Within(r.SecretIDCIDRs, req.Remote.Addr()) {
+		return nil, engine.Invalidf("the role's CIDR restrictions do not allow this source address")
+	}
+	if !auth.Within(g.BoundCIDRs, req.Remote.Addr()) {
+		return nil, engine.ErrDenied
+	}
+	return &engine.Response{Grant: r.identify(g, name)}, nil
+}
+
+// identify adds the role's alias and name to g, which has the metadata of the secret ID.
+func (r *role) identify(g *engine.Grant, name string) *engine.Grant {
+	if g.Metadata == nil {
+		g.Metadata = map[string]string{}
+	}
+	g.Metadata["role_name"] = name
+	g.Alias, g.Role = r.RoleID, name
+	return g
+}
+
+// roleOf finds the role with an id. For an id that no role has it returns a role
+// without a name, which no secret id fits: the login goes on as for any other,
+// and ends in the same words after the same work.
+func (m *Method) roleOf(ctx context.Context, req *engine.Request, key []byte, id string) (string, *role, error) {
+	e, err := req.Storage.Get(ctx, roleIDFolder+hash(key, "", id))
+	if err != nil {
+		return "", nil, err
+	}
+	if trimmed := strings.TrimSpace(id); !e.Exists() && trimmed != id { // role_id=@file keeps the file's last newline
+		return m.roleOf(ctx, req, key, trimmed)
+	}
+	name := string(e.Value)
+	r, err := m.roles.Load(ctx, req, name)
+	if err != nil {
+		return "", nil, err
+	}
+	if r == nil {
+		return "", &role{UID: "none", BindSecretID: true}, nil
+	}
+	return name, r, nil
+}
+
+// use counts one use of a secret id; the last one ends it.
+func (f found) use(req *engine.Request) error {
+	switch f.Uses {
+	case 0:
+		return nil
+	case 1:
+		f.end(req)
+		return nil
+	}
+	next := *f.secretID
+	next.Uses--
+	next.Updated = time.Now().UnixNano()
+	return storage.PutJSON(req.Storage, secretKey(f.uid, f.hash), next)
+}
+
+// Renew implements engine.Renewer: the role must still exist, and its current TTLs apply.
+func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant) (*engine.Grant, error) {
+	return auth.RenewByRole(ctx, req, m.roles, cmp.Or(g.Role, strings.ToLower(g.Metadata["role_name"])), func(r *role) *auth.Token { return &r.Token })
+}
