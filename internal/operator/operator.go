@@ -31,14 +31,14 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/instant"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauthglobal"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultconfig"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultconnection"
 	"github.com/strongroom/strongroom/internal/operator/shard"
 	"github.com/strongroom/strongroom/internal/operator/target"
 	"github.com/strongroom/strongroom/internal/operator/transform"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
-	"github.com/strongroom/strongroom/internal/operator/vaultauthglobal"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
-	"github.com/strongroom/strongroom/internal/operator/vaultconfig"
-	"github.com/strongroom/strongroom/internal/operator/vaultconnection"
 )
 
 //go:generate go tool -modfile=../../tools/go.mod controller-gen rbac:roleName=strongroom-operator paths=./... output:rbac:dir=../../config/rbac

@@ -10,9 +10,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/operator/consumers"
 	"github.com/strongroom/strongroom/internal/operator/instant"
-	"github.com/strongroom/strongroom/internal/operator/internal/workload"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultconnection"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
-	"github.com/strongroom/strongroom/internal/operator/vaultconnection"
+	"github.com/strongroom/strongroom/internal/operator/workload"
 )
 
 // registerReports adds the reporter, and the index of workloads that it needs. It returns nil if reports are off.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/operator/internal/workload"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
+	"github.com/strongroom/strongroom/internal/operator/workload"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/internal/workload"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
+	"github.com/strongroom/strongroom/internal/operator/workload"
 )
 
 // Resource names one in the cluster.

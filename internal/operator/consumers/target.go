@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/internal/workload"
+	"github.com/strongroom/strongroom/internal/operator/workload"
 )
 
 // The server's limits for one resource.

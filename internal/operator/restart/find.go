@@ -19,7 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/internal/workload"
+	"github.com/strongroom/strongroom/internal/operator/workload"
 )
 
 // +kubebuilder:rbac:groups="",resources=persistentvolumeclaims,verbs=get

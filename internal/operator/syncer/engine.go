@@ -24,9 +24,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operator/consumers"
 	"github.com/strongroom/strongroom/internal/operator/fairqueue"
 	"github.com/strongroom/strongroom/internal/operator/instant"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/restart"
 	"github.com/strongroom/strongroom/internal/operator/target"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

@@ -27,8 +27,8 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/fairqueue"
 	"github.com/strongroom/strongroom/internal/operator/instant"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
 )
 
 const (

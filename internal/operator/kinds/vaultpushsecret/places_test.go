@@ -17,9 +17,9 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/instant"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultconnection"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
-	"github.com/strongroom/strongroom/internal/operator/vaultconnection"
 	"github.com/strongroom/strongroom/internal/operator/vaulttest"
 )
 

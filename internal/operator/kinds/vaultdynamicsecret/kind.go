@@ -16,10 +16,10 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/source"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
 	"github.com/strongroom/strongroom/internal/operator/transform"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

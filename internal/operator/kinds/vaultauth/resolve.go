@@ -17,8 +17,8 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultconnection"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
-	"github.com/strongroom/strongroom/internal/operator/vaultconnection"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/fairqueue"
 	"github.com/strongroom/strongroom/internal/operator/instant"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 )
 
 // checkEvery is how often one is looked at again, as what it refers to may come and go.

@@ -25,8 +25,8 @@ import (
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/fairqueue"
 	"github.com/strongroom/strongroom/internal/operator/instant"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/operator/condition"
+	"github.com/strongroom/strongroom/internal/operator/kinds/vaultauth"
 	"github.com/strongroom/strongroom/internal/operator/source"
 	"github.com/strongroom/strongroom/internal/operator/staticrole"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
 	"github.com/strongroom/strongroom/internal/operator/transform"
-	"github.com/strongroom/strongroom/internal/operator/vaultauth"
 )
 
 // Name is the kind's.
