@@ -10,9 +10,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 	"github.com/strongroom/strongroom/internal/csi"
 	"github.com/strongroom/strongroom/internal/injector"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
 	"github.com/strongroom/strongroom/internal/server"
 )
 
@@ -29,7 +29,7 @@ func companions() map[string]cli.Program {
 		},
 		"kubectl": func(ctx context.Context, args []string) int {
 			login := func() (*api.Client, error) { return cli.CurrentClient(cli.ProcessIO()) }
-			return plugin.Main(ctx, args, plugin.IO{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Login: login})
+			return kubectl.Main(ctx, args, kubectl.IO{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Login: login})
 		},
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/commands"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 	"github.com/strongroom/strongroom/internal/csi"
 	"github.com/strongroom/strongroom/internal/injector"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/server/diagnose"
 )
@@ -50,7 +50,7 @@ func run(t *testing.T, args ...string) string {
 		"diagnose": func(ctx context.Context, args []string) int { return diagnose.Main(ctx, args, &out, &out) },
 		"tls":      func(ctx context.Context, args []string) int { return tlssecret.Main(ctx, "", args, &out, &out) },
 		"kubectl": func(ctx context.Context, args []string) int {
-			return plugin.Main(ctx, args, plugin.IO{Stdin: &out, Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
+			return kubectl.Main(ctx, args, kubectl.IO{Stdin: &out, Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
 		},
 	})
 	return out.String()

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/agent/trust"
+	"github.com/strongroom/strongroom/internal/client/trust"
 )
 
 // ServerOptions describe one server. Their defaults come from the environment, and must not apply to another server.

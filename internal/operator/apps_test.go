@@ -20,8 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/eventstream"
 	"github.com/strongroom/strongroom/internal/operator"
-	"github.com/strongroom/strongroom/internal/operator/eventstream"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 

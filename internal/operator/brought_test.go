@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 )
 
 // broughtNamespace has the manifests that users of the Vault Secrets Operator bring.
@@ -54,7 +54,7 @@ func (p *plane) runPlugin(t *testing.T, wantCode int, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	args = append(args, "--kubeconfig", p.cp.Kubeconfig, "-n", broughtNamespace)
-	if code := plugin.Main(t.Context(), args, plugin.IO{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}); code != wantCode {
+	if code := kubectl.Main(t.Context(), args, kubectl.IO{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}); code != wantCode {
 		t.Fatalf("kubectl strongroom %s: exit code %d: %s", strings.Join(args, " "), code, &out)
 	}
 	return strings.Join(strings.Fields(out.String()), " ")

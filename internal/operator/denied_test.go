@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/denial"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/denial"
 )
 
 const mistakenPolicy = `

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 	"github.com/strongroom/strongroom/internal/operator/vaulttest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -40,8 +40,8 @@ func testMigrate(t *testing.T, w *world) {
 	migrate := func(args ...string) (int, string, string) {
 		t.Helper()
 		var out, errs bytes.Buffer
-		code := plugin.Main(context.Background(), append([]string{"migrate", "--kubeconfig", kubeconfig}, args...),
-			plugin.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: os.Getenv})
+		code := kubectl.Main(context.Background(), append([]string{"migrate", "--kubeconfig", kubeconfig}, args...),
+			kubectl.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: os.Getenv})
 		return code, out.String(), errs.String()
 	}
 	if code, _, errs := migrate("-A"); code != 1 || !strings.Contains(errs, "there is nothing to migrate") || strings.Contains(errs, "skipped") {
@@ -114,8 +114,8 @@ func testExecCredential(t *testing.T, w *world, kubeconfig string) {
 		{w.cp.Kubeconfig, 0, "Valid"},
 	} {
 		var out bytes.Buffer
-		code := plugin.Main(context.Background(), []string{"explain", "mine", "--kind", "VaultSecret", "-n", "shop", "--kubeconfig", test.kubeconfig},
-			plugin.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: os.Getenv})
+		code := kubectl.Main(context.Background(), []string{"explain", "mine", "--kind", "VaultSecret", "-n", "shop", "--kubeconfig", test.kubeconfig},
+			kubectl.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: os.Getenv})
 		if code != test.code || !strings.Contains(out.String(), test.says) {
 			t.Errorf("explain with %s: exit code %d\n%s", filepath.Base(test.kubeconfig), code, out.String())
 		}

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 )
 
 // plug runs kubectl strongroom against the control plane.
@@ -105,5 +105,5 @@ func (o *pluginOutput) String() string { return o.stdout.String() + o.stderr.Str
 func runPlugin(t *testing.T, env map[string]string, args ...string) (int, *pluginOutput) {
 	out := &pluginOutput{}
 	getenv := func(name string) string { return env[name] }
-	return plugin.Main(t.Context(), args, plugin.IO{Stdin: strings.NewReader(""), Stdout: &out.stdout, Stderr: &out.stderr, Getenv: getenv}), out
+	return kubectl.Main(t.Context(), args, kubectl.IO{Stdin: strings.NewReader(""), Stdout: &out.stdout, Stderr: &out.stderr, Getenv: getenv}), out
 }

@@ -17,7 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/plugin"
+	"github.com/strongroom/strongroom/internal/cli/kubectl"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -89,7 +89,7 @@ func testManualRotation(t *testing.T, shared *world, r *realServer) {
 	r.write(t, "manual/rotate-role/app", nil)
 	var out bytes.Buffer
 	args := []string{"sync", "vaultdynamicsecret/" + name, "--kubeconfig", w.cp.Kubeconfig, "-n", namespace}
-	if code := plugin.Main(t.Context(), args, plugin.IO{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}); code != 0 {
+	if code := kubectl.Main(t.Context(), args, kubectl.IO{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}); code != 0 {
 		t.Fatalf("kubectl strongroom sync: exit code %d: %s", code, &out)
 	}
 	if secret, err := w.secret(namespace, name); err != nil || works(secret) != "" {

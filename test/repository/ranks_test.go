@@ -94,7 +94,7 @@ var areas = []area{
 	{"internal/cli", []string{
 		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/tempfile", "internal/base/timing",
 		"usertext", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
-		"internal/agent/child", "internal/agent/trust", "internal/operator/eventstream", "internal/operator/throttle",
+		"internal/agent/child", "internal/client/trust", "internal/client/eventstream", "internal/client/throttle",
 		"internal/agent/lease", "internal/agent/remote", "internal/agent/render", "internal/agent/supervisor",
 		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/storage/exportfile",
 		"internal/backup/offsite",
@@ -103,7 +103,7 @@ var areas = []area{
 	{"internal/agent", []string{
 		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/systemd", "internal/base/tcpport", "internal/base/timing",
 		"usertext", "settings", "internal/observe/httplog", "internal/observe/metrics",
-		"internal/operator/eventstream", "internal/operator/throttle",
+		"internal/client/eventstream", "internal/client/throttle",
 	}},
 	{"internal/csi", []string{"usertext", "settings", "internal/agent", "internal/kube"}},
 	{"internal/injector", []string{"internal/base/timing", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},

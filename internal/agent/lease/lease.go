@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 // MaxRetryDelay is the longest delay between retries while the server is unreachable.

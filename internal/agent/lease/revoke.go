@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 // shortestTTL is in seconds. An increment of 0 would request the default TTL.

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/agent/trust"
 	"github.com/strongroom/strongroom/internal/base/timing"
+	"github.com/strongroom/strongroom/internal/client/trust"
 )
 
 // requestTimeout lets a request to a hung server fail, so that it can be retried.

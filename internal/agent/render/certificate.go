@@ -17,7 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 // errUnusable is permanent (see IsPermanent) so that the store does not retry quickly. Each retry may issue another

@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/child"
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 // readWait limits how long template commands wait for secrets that are still being read. When several secrets change together, the

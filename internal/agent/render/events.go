@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/reconnect"
-	"github.com/strongroom/strongroom/internal/operator/eventstream"
+	"github.com/strongroom/strongroom/internal/client/eventstream"
 )
 
 // eventsRetryInterval is the delay between attempts to subscribe. It applies when the server does not support events or the token

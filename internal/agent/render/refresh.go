@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 const (

@@ -24,7 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/reconnect"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 type TokenSource interface {

@@ -20,8 +20,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 )
 
 // maxCheckInterval limits how long a sink keeps a token that was revoked, or lost in a restore.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/child"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 // debounceDelay collects changes before a restart, so that a secret that sets several variables causes only one.

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/denial"
+	"github.com/strongroom/strongroom/internal/client/denial"
 )
 
 // maxMessage bounds a message, in bytes; an event's note may have 1024.

@@ -9,9 +9,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/pace"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

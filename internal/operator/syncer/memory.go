@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/target"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 )
 
 // memory knows when each resource is due, so that an event that changes nothing costs neither the server nor the API

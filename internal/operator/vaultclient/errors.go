@@ -14,8 +14,8 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/denial"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/denial"
 )
 
 // maxText bounds what is quoted of a server's error, in bytes.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/accessreport"
-	"github.com/strongroom/strongroom/internal/operator/denial"
+	"github.com/strongroom/strongroom/internal/client/denial"
 )
 
 const (

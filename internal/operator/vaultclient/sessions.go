@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 )
 
 const (

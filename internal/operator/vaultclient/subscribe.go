@@ -7,8 +7,8 @@ import (
 	"net/http"
 
 	"github.com/strongroom/strongroom/internal/base/reconnect"
-	"github.com/strongroom/strongroom/internal/operator/denial"
-	"github.com/strongroom/strongroom/internal/operator/eventstream"
+	"github.com/strongroom/strongroom/internal/client/denial"
+	"github.com/strongroom/strongroom/internal/client/eventstream"
 )
 
 // ErrNoEvents says that the login may not subscribe to events, or that the server has none.

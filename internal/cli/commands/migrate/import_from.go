@@ -14,10 +14,10 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/agent/trust"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
 	"github.com/strongroom/strongroom/internal/cli/sysapi"
+	"github.com/strongroom/strongroom/internal/client/trust"
 	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/agent/trust"
+	"github.com/strongroom/strongroom/internal/client/trust"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cli"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
 const revokeTimeout = 5 * time.Second

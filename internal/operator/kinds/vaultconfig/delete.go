@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/denial"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 	"github.com/strongroom/strongroom/internal/operator/condition"
-	"github.com/strongroom/strongroom/internal/operator/denial"
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

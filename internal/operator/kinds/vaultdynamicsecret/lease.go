@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/staticrole"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 )
 
 const (

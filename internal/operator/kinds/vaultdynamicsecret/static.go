@@ -8,9 +8,9 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/staticrole"
 	"github.com/strongroom/strongroom/internal/operator/syncer"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
 	"github.com/strongroom/strongroom/internal/operator/transform"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )

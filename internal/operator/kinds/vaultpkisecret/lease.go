@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/operator/throttle"
+	"github.com/strongroom/strongroom/internal/client/throttle"
 	"github.com/strongroom/strongroom/internal/operator/vaultclient"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/reconnect"
-	"github.com/strongroom/strongroom/internal/operator/eventstream"
+	"github.com/strongroom/strongroom/internal/client/eventstream"
 )
 
 // eventQueue collects the changed paths from the old server's events.

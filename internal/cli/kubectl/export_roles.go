@@ -1,4 +1,4 @@
-package plugin
+package kubectl
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 )
 
 // exportableFields returns the role parameters of an auth method that are known to be writable and not secret.

@@ -1,4 +1,4 @@
-package plugin
+package kubectl
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/strongroom/strongroom/internal/operator/plugin/internal/handover"
+	"github.com/strongroom/strongroom/internal/cli/kubectl/handover"
 )
 
 // handoverFlags defines the options of adopt and release.

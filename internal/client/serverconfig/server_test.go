@@ -15,7 +15,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )

@@ -1,4 +1,4 @@
-package plugin
+package kubectl
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/strongroom/strongroom/internal/operator/denial"
+	"github.com/strongroom/strongroom/internal/client/denial"
 )
 
 // step is a part of the way from the server into a Secret.

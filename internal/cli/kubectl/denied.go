@@ -1,4 +1,4 @@
-package plugin
+package kubectl
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/accessreport"
-	"github.com/strongroom/strongroom/internal/operator/denial"
+	"github.com/strongroom/strongroom/internal/client/denial"
 )
 
 // haltDenied stops the walk at a missing capability that --login found, and adds the server's explanation, if any.

@@ -1,8 +1,8 @@
-// Package plugin is `kubectl strongroom`: it looks after the operator's resources from a terminal. It asks the API server
+// Package kubectl is `kubectl strongroom`: it looks after the operator's resources from a terminal. It asks the API server
 // with the caller's own rights, through the kubeconfig that kubectl uses, and a Strongroom server only where it is told
 // to. It never prints the value of a secret, and of the operator's packages it imports only serverconfig: the others'
 // dependencies would treble the size of the binary.
-package plugin
+package kubectl
 
 import (
 	"context"
@@ -23,7 +23,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/strongroom/strongroom/internal/operator/plugin/internal/handover"
+	"github.com/strongroom/strongroom/internal/cli/kubectl/handover"
 )
 
 // group is of the operator's kinds; a test compares these names with the API's.

@@ -8,7 +8,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/strongroom/strongroom/internal/base/reconnect/reconnecttest"
-	"github.com/strongroom/strongroom/internal/operator/eventstream"
+	"github.com/strongroom/strongroom/internal/client/eventstream"
 )
 
 func TestSubscriptionsLeaveASealedPod(t *testing.T) {

@@ -1,4 +1,4 @@
-package plugin
+package kubectl
 
 import (
 	"bytes"
@@ -13,7 +13,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/strongroom/strongroom/internal/operator/serverconfig"
+	"github.com/strongroom/strongroom/internal/client/serverconfig"
 )
 
 const maxListDepth = 16
