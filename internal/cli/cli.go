@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
@@ -38,7 +38,7 @@ type IO struct {
 	// UnwrapUnsealKey does the same for the unseal key in a snapshot of this server.
 	UnwrapUnsealKey func(ctx context.Context, configPath, sealType string, sealed []byte) ([]byte, error)
 	// DryRunTakeover tests an in-place import of a snapshot with a server's configuration.
-	DryRunTakeover func(ctx context.Context, configPaths []string, snapshot io.Reader, warnings io.Writer, readKeys func(recovery bool, threshold int) ([]string, error)) (*takeover.Report, error)
+	DryRunTakeover func(ctx context.Context, configPaths []string, snapshot io.Reader, warnings io.Writer, readKeys func(recovery bool, threshold int) ([]string, error)) (*mountimport.Report, error)
 
 	InIsDevice   bool // a terminal, or the /dev/null of kubectl exec without -i
 	outIsPipe    bool

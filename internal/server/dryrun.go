@@ -13,10 +13,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
@@ -24,7 +24,7 @@ import (
 // DryRunImport imports a snapshot of Vault as a server with config would import Vault's data in place. It is safe next to a running
 // Vault: the node gets a temporary directory, binds no port and does no background work. It does open the audit files, as Vault does.
 func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io.Reader, logger hclog.Logger,
-	readKeys func(recovery bool, threshold int) ([]string, error)) (report *takeover.Report, err error) {
+	readKeys func(recovery bool, threshold int) ([]string, error)) (report *mountimport.Report, err error) {
 	storage := config.Storage
 	storage.Path, err = os.MkdirTemp("", "strongroom-dry-run-") // not in memory, which Vault's container may lack
 	if err != nil {
@@ -42,7 +42,7 @@ func DryRunImport(ctx context.Context, config *Config, opts Options, snapshot io
 	n := node.New(nc)
 	defer n.Close()
 
-	source, err := inplace.OpenSnapshot(snapshot, storage.Path)
+	source, err := volumeimport.OpenSnapshot(snapshot, storage.Path)
 	if err != nil {
 		return nil, err
 	}

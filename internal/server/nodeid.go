@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/usertext"
 )
 
@@ -59,7 +59,7 @@ func ResolveNodeID(s Storage) (string, error) {
 
 // locateData sets the node's directory and ID. It writes nothing to a directory that Vault has used: there, the ID is stored when the node becomes a member.
 func locateData(nc *node.Config, s Storage) (err error) {
-	if nc.Volume, err = inplace.Open(s.Path); err != nil {
+	if nc.Volume, err = volumeimport.Open(s.Path); err != nil {
 		return err
 	}
 	if nc.Volume.InRoot() {

@@ -14,10 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
@@ -119,7 +119,7 @@ func openTrialStorage(c *Config, logger hclog.Logger) (Storage, error) {
 
 // createTrialDirectory copies the member's data to dir, if the storage directory has any.
 func createTrialDirectory(c *Config, dir string, logger hclog.Logger) error {
-	original := member.Files{Dir: inplace.DataDir(c.Storage.Path)}
+	original := member.Files{Dir: volumeimport.DataDir(c.Storage.Path)}
 	identity, err := cluster.LoadIdentity(original.IdentityPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		if vaultstorage.Detect(c.Storage.Path) != "" {

@@ -19,7 +19,7 @@ var directEgress = map[string]string{
 	"internal/engine/pki/acmevalidator.go":      "calls egress.Check",
 	"internal/cluster/forward.go":               "the cluster port has its own protocols in a trial",
 	"internal/cluster/listener.go":              "the cluster port has its own protocols in a trial",
-	"internal/cluster/inplace/port.go":          "a trial does not open Vault's data",
+	"internal/cluster/volumeimport/port.go":     "a trial does not open Vault's data",
 	"internal/cluster/join":                     "the configuration names the peers",
 	"internal/base/egress":                      "is the guard",
 	"internal/kube":                             "only InCluster bypasses the guard",

@@ -98,7 +98,7 @@ var areas = []area{
 		"internal/agent/lease", "internal/agent/remote", "internal/agent/render", "internal/agent/supervisor",
 		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/storage/exportfile",
 		"internal/backup/offsite",
-		"internal/cluster/verify", "internal/core/gainedrights", "internal/engine/takeover", "internal/engine/transit/keywrap", "internal/engine/kv/mergepatch",
+		"internal/cluster/verify", "internal/core/gainedrights", "internal/engine/mountimport", "internal/engine/transit/keywrap", "internal/engine/kv/mergepatch",
 	}},
 	{"internal/agent", []string{
 		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/systemd", "internal/base/tcpport", "internal/base/timing",

@@ -101,7 +101,7 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cli/commands/engines/pki_verify.go":      "names and key IDs of certificates",
 		"internal/cli/commands/engines/pkihealth/mount.go": "names of certificates' subjects",
 		"internal/agent/session/session.go":                "configurations, which name files",
-		"internal/cluster/transfer/snapshots.go":           "checksums of a file",
+		"internal/cluster/fileimport/snapshots.go":         "checksums of a file",
 		"internal/cluster/ceremony/rewrite.go":             "a stored record, encrypted, with itself",
 		"internal/cluster/unseal/health.go":                "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/monitor.go":               "wrapped keys, which are stored outside the barrier",

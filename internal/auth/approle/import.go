@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -45,14 +45,14 @@ type vaultSecretID struct {
 	TokenCIDRs []string          `json:"token_cidr_list"`
 }
 
-// Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	spellings, err := mixedCaseNames(ctx, from)
 	if err != nil {
 		return err
 	}
 
-	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	err = mountimport.EachRecord(ctx, from, "role/", func(name string, r mountimport.Record) error {
 		hmacKey := r.Text("hmac_key")
 		idPrefix := cmp.Or(r.Text("secret_id_prefix"), "secret_id/")
 		nameToHash := name
@@ -89,9 +89,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 
 // mixedCaseNames returns the role names that contain uppercase letters, keyed by their lowercase form.
 // If a role was created before Vault 0.9.1, Vault hashes the role's name without converting it to lowercase.
-func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]string, error) {
+func mixedCaseNames(ctx context.Context, from mountimport.Source) (map[string]string, error) {
 	names := map[string]string{}
-	err := takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
+	err := mountimport.EachRecord(ctx, from, "role_id/", func(_ string, r mountimport.Record) error {
 		if name := r.Text("name"); name != strings.ToLower(name) {
 			names[strings.ToLower(name)] = name
 		}
@@ -100,7 +100,7 @@ func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]strin
 	return names, err
 }
 
-func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into takeover.Target, name, hmacKey, prefix string) error {
+func (m *Method) importSecretIDs(ctx context.Context, from mountimport.Source, into mountimport.Target, name, hmacKey, prefix string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)
 		if err != nil {
@@ -125,12 +125,12 @@ func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into
 		}
 
 		var old vaultSecretID
-		unknown, err := takeover.Decode(value, &old)
+		unknown, err := mountimport.Decode(value, &old)
 		if err != nil {
-			return takeover.Malformed("a secret ID of the role %q", name)
+			return mountimport.Malformed("a secret ID of the role %q", name)
 		}
 		if len(unknown) > 0 {
-			into.Alert("role/"+name+"/secret-id-accessor/"+old.Accessor, takeover.UnknownParameters(unknown))
+			into.Alert("role/"+name+"/secret-id-accessor/"+old.Accessor, mountimport.UnknownParameters(unknown))
 			continue
 		}
 

@@ -9,13 +9,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
+// Import implements mountimport.Importer.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	if err := mountimport.Write(ctx, from, into, "config", "config", func(r mountimport.Record) mountimport.Record {
 		if !r.IsBlank("enable_metadata_on_failures") {
 			into.ReportLoss("config", "enable_metadata_on_failures is not supported: failed logins do not show the certificate's metadata")
 		}
@@ -29,7 +29,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		return err
 	}
 
-	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
+	return mountimport.EachRecord(ctx, from, "cert/", func(name string, r mountimport.Record) error {
 		if !complete { // every CRL applies to every role
 			into.Alert("certs/"+name, "not imported: this role would accept revoked certificates, "+
 				"because one of the auth method's CRLs cannot be fully imported. Write the CRL, then write the role")
@@ -39,7 +39,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	})
 }
 
-func convertRole(r takeover.Record) takeover.Record {
+func convertRole(r mountimport.Record) mountimport.Record {
 	r.Drop("Name").Rename(
 		"Certificate", "certificate",
 		"DisplayName", "display_name",
@@ -66,7 +66,7 @@ func convertRole(r takeover.Record) takeover.Record {
 // importCRLs imports the revoked serial numbers, which are the only part of a CRL that Vault stores.
 // It reports whether the import is complete, which means that this server will reject every certificate that Vault's CRLs
 // would reject.
-func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target) (complete bool, err error) {
+func importCRLs(ctx context.Context, from mountimport.Source, into mountimport.Target) (complete bool, err error) {
 	complete = true
 	for key, err := range from.Keys("crls/") {
 		if err != nil {
@@ -84,7 +84,7 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 		err = json.Unmarshal(value, &old)
 		isEmpty := old.Serials == nil && old.CDP == nil
 		if err != nil || isEmpty {
-			return false, takeover.Malformed("the CRL at %s", key)
+			return false, mountimport.Malformed("the CRL at %s", key)
 		}
 
 		name := strings.TrimPrefix(key, "crls/")

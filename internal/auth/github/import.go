@@ -6,20 +6,20 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
-// Import implements takeover.Importer. It never calls GitHub.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. It never calls GitHub.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
-		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
+		err := mountimport.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r mountimport.Record) error {
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
 
 			// Vault stores the whole request that wrote the mapping. It uses only the "value" field, and ignores a non-string value.
-			stored, err := into.TryWrite(ctx, s.path()+"/"+name, takeover.Record{}.Set("value", r.Text("value")))
+			stored, err := into.TryWrite(ctx, s.path()+"/"+name, mountimport.Record{}.Set("value", r.Text("value")))
 			complete = complete && stored
 			return err
 		})
@@ -35,7 +35,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if value == nil {
 		return nil
 	}
-	r, err := takeover.Parse(configKey, value)
+	r, err := mountimport.Parse(configKey, value)
 	if err != nil {
 		return err
 	}
@@ -56,8 +56,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	return nil
 }
 
-// ImportProof implements takeover.ProofImporter. Vault stores the GitHub token in the Vault token's lease.
-func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
+// ImportProof implements mountimport.ProofImporter. Vault stores the GitHub token in the Vault token's lease.
+func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal mountimport.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
 	if err != nil {
 		return "", err

@@ -6,18 +6,18 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/param"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
 	}
 
-	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	return mountimport.EachRecord(ctx, from, "role/", func(name string, r mountimport.Record) error {
 		r.ConvertToSeconds("clock_skew_leeway", "expiration_leeway", "not_before_leeway")
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
@@ -41,7 +41,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 // importConfig stores the configuration without contacting the provider, which may not be reachable from this server yet.
-func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importConfig(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	value, err := from.Get(configKey)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if value == nil {
 		return nil
 	}
-	r, err := takeover.Parse(configKey, value)
+	r, err := mountimport.Parse(configKey, value)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	fields := param.Fields[config]()
 	body, unknown := r.RequestBody(fields)
 	if len(unknown) > 0 {
-		into.Alert("config", takeover.UnknownParameters(unknown))
+		into.Alert("config", mountimport.UnknownParameters(unknown))
 		return nil
 	}
 	d, _, err := engine.Decode(fields, body, nil, nil)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -45,7 +45,7 @@ func TestAnnotationsFailClosed(t *testing.T) {
 
 func TestImportKeepsAnnotations(t *testing.T) {
 	f := mountMethod(t)
-	if lost := takeovertest.Import(t, f.Mounted, map[string]string{"config": `{"host":"https://127.0.0.1:1","use_annotations_as_alias_metadata":true}`}); len(lost) > 0 {
+	if lost := mountimporttest.Import(t, f.Mounted, map[string]string{"config": `{"host":"https://127.0.0.1:1","use_annotations_as_alias_metadata":true}`}); len(lost) > 0 {
 		t.Errorf("not imported: %q", lost)
 	}
 	if config := f.must(t, engine.Read, "config", nil).Data.(object); config["use_annotations_as_alias_metadata"] != true {

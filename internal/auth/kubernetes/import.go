@@ -4,12 +4,12 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
-// Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
+// Import implements mountimport.Importer.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	if err := mountimport.Write(ctx, from, into, "config", "config", func(r mountimport.Record) mountimport.Record {
 		// Vault before 1.4 lacks this field and checks the issuer. The default of true would turn that check off.
 		if r.IsBlank("disable_iss_validation") {
 			r.Set("disable_iss_validation", false)
@@ -23,7 +23,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		return err
 	}
 
-	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	return mountimport.EachRecord(ctx, from, "role/", func(name string, r mountimport.Record) error {
 		if r.IsBlank("alias_name_source") {
 			r.Set("alias_name_source", aliasByUID)
 		}

@@ -6,13 +6,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
-// Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer.
+func (m *Method) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	caseSensitive := false
-	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
+	if err := mountimport.Write(ctx, from, into, "config", "config", func(r mountimport.Record) mountimport.Record {
 		r = convertConfig(r, into)
 		caseSensitive = !r.IsBlank("case_sensitive_names")
 		return r
@@ -48,12 +48,12 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 // importEntry imports a group or a user. It reports whether that group or user still grants the same policies as in Vault.
-func importEntry(ctx context.Context, from takeover.Source, into takeover.Target, key string, caseSensitive bool) (bool, error) {
+func importEntry(ctx context.Context, from mountimport.Source, into mountimport.Target, key string, caseSensitive bool) (bool, error) {
 	value, err := from.Get(key)
 	if err != nil {
 		return false, err
 	}
-	r, err := takeover.Parse(key, value)
+	r, err := mountimport.Parse(key, value)
 	if err != nil {
 		return false, err
 	}
@@ -69,7 +69,7 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
 }
 
-func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
+func convertConfig(r mountimport.Record, into mountimport.Target) mountimport.Record {
 	if r.Text("schema") != openLDAP {
 		dropRotationSettings(r, into, "schema")
 	}
@@ -81,7 +81,7 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 }
 
 // dropRotationSettings drops settings that affect only the rotation of bindpass, and reports those that had a value as lost.
-func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
+func dropRotationSettings(r mountimport.Record, into mountimport.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {
 			into.ReportLoss("config", name+" is not supported. Logins are not affected. "+

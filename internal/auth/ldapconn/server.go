@@ -14,8 +14,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/param"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/usertext"
 )
 
@@ -82,7 +82,7 @@ func (s *Server) Warnings() []string {
 }
 
 // ImportServer converts the Server fields of Vault's stored configuration into parameters.
-func ImportServer(r takeover.Record) takeover.Record {
+func ImportServer(r mountimport.Record) mountimport.Record {
 	for _, name := range []string{"request_timeout", "connection_timeout"} { // Vault stores these in seconds
 		if r.IsBlank(name) {
 			r.Drop(name)

@@ -7,10 +7,10 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/commands/admin"
 	"github.com/strongroom/strongroom/internal/cli/commands/backup"
 	"github.com/strongroom/strongroom/internal/cli/commands/engines"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport"
 	"github.com/strongroom/strongroom/internal/cli/commands/kv"
 	"github.com/strongroom/strongroom/internal/cli/commands/logical"
 	"github.com/strongroom/strongroom/internal/cli/commands/login"
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate"
 	"github.com/strongroom/strongroom/internal/cli/commands/operator"
 	"github.com/strongroom/strongroom/internal/cli/commands/run"
 	"github.com/strongroom/strongroom/internal/cli/commands/setup"
@@ -25,7 +25,7 @@ If you have no server yet, "{program} server -dev" starts one to try out.`
 
 // Table is the command table. It is built for every run, so nothing is shared between runs.
 func Table(build cli.Build) *cli.Command {
-	operatorGroup := operator.Group(setup.Command(), backup.SnapshotGroup(), migrate.ExportCommand(), migrate.ImportCommand())
+	operatorGroup := operator.Group(setup.Command(), backup.SnapshotGroup(), importexport.ExportCommand(), importexport.ImportCommand())
 	return &cli.Command{Help: rootHelp, Sub: slices.Concat(
 		under("Common commands", login.Command(), operator.StatusCommand(), kv.Group(), logical.ReadCommand(), logical.WriteCommand(),
 			logical.ListCommand(), logical.DeleteCommand(), run.Command()),

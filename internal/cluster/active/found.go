@@ -3,14 +3,14 @@ package active
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover"
-	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
+	"github.com/strongroom/strongroom/internal/request/storageimport"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 // ImportFounding imports a snapshot directly into c.Store, which must be fresh from WriteInitialState and unused. After an
 // error, the caller must discard the store.
-func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
+func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, o storageimport.Options) (*mountimport.Report, error) {
 	c.Standby = true // no background work: it must not revoke leases for a cluster that may be discarded
 	s, err := Open(ctx, c)
 	if err != nil {
@@ -18,7 +18,7 @@ func ImportFounding(ctx context.Context, c Config, from *vaultstorage.Snapshot, 
 	}
 	defer s.Close()
 
-	return migrate.Run(ctx, migrate.Config{
+	return storageimport.Run(ctx, storageimport.Config{
 		Store:   c.Store,
 		Mounts:  s.mounts,
 		Plugins: s.plugins.Catalog,

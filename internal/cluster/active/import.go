@@ -9,9 +9,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/core/lockout"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/observe/audit"
-	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/request/storageimport"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
@@ -32,9 +32,9 @@ type importer struct {
 }
 
 // Import imports a Vault or OpenBao snapshot that is already open.
-func (s *Session) Import(ctx context.Context, snapshot *vaultstorage.Snapshot, o migrate.Options) (*takeover.Report, error) {
-	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) {
-		return migrate.Run(ctx, c, snapshot, o)
+func (s *Session) Import(ctx context.Context, snapshot *vaultstorage.Snapshot, o storageimport.Options) (*mountimport.Report, error) {
+	report, err := s.runImport(func(c storageimport.Config) (*mountimport.Report, error) {
+		return storageimport.Run(ctx, c, snapshot, o)
 	})
 	if err == nil && !o.DryRun {
 		s.importer.loadLockouts(context.WithoutCancel(ctx), s.store)
@@ -50,14 +50,14 @@ func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 }
 
 // ImportRecords imports the records of an export into the namespace o.Namespace.
-func (s *Session) ImportRecords(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
-	return s.runImport(func(c migrate.Config) (*takeover.Report, error) {
-		return migrate.FromExport(ctx, c, records, o)
+func (s *Session) ImportRecords(ctx context.Context, records storageimport.Records, o storageimport.Options) (*mountimport.Report, error) {
+	return s.runImport(func(c storageimport.Config) (*mountimport.Report, error) {
+		return storageimport.FromExport(ctx, c, records, o)
 	})
 }
 
 // runImport calls run with a new temporary store (a [StagingStore]). It fails if another import is in progress.
-func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
+func (s *Session) runImport(run func(storageimport.Config) (*mountimport.Report, error)) (*mountimport.Report, error) {
 	if acquired := s.importer.busy.CompareAndSwap(false, true); !acquired {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
@@ -75,7 +75,7 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 		}
 	}()
 
-	return run(migrate.Config{
+	return run(storageimport.Config{
 		Store:   s.store,
 		Scratch: scratch,
 		Mounts:  s.mounts,

@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/declare"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
@@ -45,7 +45,7 @@ type Config struct {
 	Joiner   *join.Joiner
 	Unsealer *unseal.Unsealer
 	Files    member.Files
-	Volume   *inplace.Volume // may be nil
+	Volume   *volumeimport.Volume // may be nil
 	Lock     member.Lock
 	Logger   hclog.Logger
 }
@@ -71,7 +71,7 @@ type Founder struct {
 	joiner   *join.Joiner
 	unsealer *unseal.Unsealer
 	files    member.Files
-	volume   *inplace.Volume // may be nil
+	volume   *volumeimport.Volume // may be nil
 	lock     member.Lock
 	logger   hclog.Logger
 }

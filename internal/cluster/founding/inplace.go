@@ -9,13 +9,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/active"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/fileimport"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/transfer"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
-	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
+	"github.com/strongroom/strongroom/internal/request/storageimport"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
@@ -24,7 +24,7 @@ import (
 // InPlace creates a cluster from the data that Vault left in this node's storage directory.
 type InPlace struct {
 	founder   *Founder
-	volume    *inplace.Volume // may be nil
+	volume    *volumeimport.Volume // may be nil
 	addresses Addresses
 	ctx       context.Context // done when the node stops
 	logger    hclog.Logger
@@ -54,7 +54,7 @@ type InPlaceRequest struct {
 
 // Notice explains why this node is not serving Vault's data. It returns nil if there is no such data, or if the node belongs to a
 // cluster or has been invited to one.
-func (p *InPlace) Notice() *inplace.Notice {
+func (p *InPlace) Notice() *volumeimport.Notice {
 	if _, invited := p.founder.joiner.Invitation(); invited || p.founder.node.Member() != nil {
 		return nil
 	}
@@ -76,8 +76,8 @@ func (p *InPlace) Start() (waiting bool, err error) {
 	return true, p.listen()
 }
 
-func (p *InPlace) self() inplace.LocalNode {
-	return inplace.LocalNode{NodeID: p.founder.files.NodeID, ClusterAddr: p.addresses.Cluster}
+func (p *InPlace) self() volumeimport.LocalNode {
+	return volumeimport.LocalNode{NodeID: p.founder.files.NodeID, ClusterAddr: p.addresses.Cluster}
 }
 
 func (p *InPlace) listen() (err error) {
@@ -116,13 +116,13 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 
 // Import creates the cluster from the newest copy of Vault's data, and unseals this node. An error or a crash leaves the node
 // unchanged.
-func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
+func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*mountimport.Report, error) {
 	source, report, err := p.lockAndImport(ctx, r)
 	switch {
 	case errors.Is(err, vaultstorage.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
 	case err != nil:
-		return nil, transfer.AsRequestError(err)
+		return nil, fileimport.AsRequestError(err)
 	}
 
 	if source.Warning != "" {
@@ -167,11 +167,11 @@ func (p *InPlace) initialSeal(vaultSeal seal.Config) seal.Named {
 }
 
 // lockAndImport acquires the lock and runs the import. The source that it returns is already closed.
-func (p *InPlace) lockAndImport(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
+func (p *InPlace) lockAndImport(ctx context.Context, r InPlaceRequest) (*volumeimport.Source, *mountimport.Report, error) {
 	vaultSeal, _ := p.volume.Seal()
 	f := p.founder
 	initial := p.initialSeal(vaultSeal)
-	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
+	keys := volumeimport.Keys{Shares: r.Shares, Auto: initial.Auto}
 
 	release, err := f.lock.Acquire(ctx)
 	if err != nil {
@@ -216,9 +216,9 @@ func (p *InPlace) lockAndImport(ctx context.Context, r InPlaceRequest) (*inplace
 }
 
 // DryRun does what Import would do with the same data on this node's volume, and discards the result. The node must not be started.
-func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][]byte) (*takeover.Report, error) {
+func (p *InPlace) DryRun(ctx context.Context, source *volumeimport.Source, shares [][]byte) (*mountimport.Report, error) {
 	initial := p.initialSeal(source.Seal)
-	if err := source.Unseal(ctx, inplace.Keys{Shares: shares, Auto: initial.Auto}); err != nil {
+	if err := source.Unseal(ctx, volumeimport.Keys{Shares: shares, Auto: initial.Auto}); err != nil {
 		return nil, err
 	}
 
@@ -233,8 +233,8 @@ func (p *InPlace) DryRun(ctx context.Context, source *inplace.Source, shares [][
 // createCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
 // then, the node is not a member.
 func (p *InPlace) createCluster(
-	ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest,
-) (report *takeover.Report, err error) {
+	ctx context.Context, source *volumeimport.Source, initial seal.Named, r InPlaceRequest,
+) (report *mountimport.Report, err error) {
 	f := p.founder
 	created, err := f.bootstrap(ctx)
 	if err != nil {
@@ -253,7 +253,7 @@ func (p *InPlace) createCluster(
 	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
 	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
 		config := f.node.SessionConfig(created.Barrier, true)
-		options := migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}
+		options := storageimport.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}
 		report, err = active.ImportFounding(ctx, config, source.Snapshot, options)
 		if err != nil {
 			return err

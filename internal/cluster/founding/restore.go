@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/strongroom/strongroom/internal/cluster/fileimport"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -23,7 +23,7 @@ func (f *Founder) CreateFromSnapshot(ctx context.Context, open func() (io.Reader
 		}
 	}()
 
-	if err := pending.Store.Restore(ctx, open, transfer.IsMembership); err != nil {
+	if err := pending.Store.Restore(ctx, open, fileimport.IsMembership); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
 	if err := accept(pending.Member); err != nil {

@@ -23,10 +23,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -51,8 +51,8 @@ type Options struct {
 type Config struct {
 	Options
 	Files       member.Files
-	Volume      *inplace.Volume // nil without a storage directory, or if the member's data is at its top level
-	ClusterAddr string          // "" for a node without a cluster port
+	Volume      *volumeimport.Volume // nil without a storage directory, or if the member's data is at its top level
+	ClusterAddr string               // "" for a node without a cluster port
 	APIAddr     string
 	Trial       bool
 	Logger      hclog.Logger

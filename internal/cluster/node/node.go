@@ -19,15 +19,15 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/checkup"
 	"github.com/strongroom/strongroom/internal/cluster/compare"
+	"github.com/strongroom/strongroom/internal/cluster/fileimport"
 	"github.com/strongroom/strongroom/internal/cluster/founding"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/peerapi"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
-	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/observe/health"
 	"github.com/strongroom/strongroom/internal/observe/history"
@@ -39,13 +39,13 @@ import (
 
 type Config struct {
 	NodeID      string
-	Dir         string           // data directory; "" keeps everything in memory
-	Volume      *inplace.Volume  // if set, Volume.Dir replaces Dir
-	StorageType string           // as configured: "raft", "file" or "inmem"
-	ClusterBind string           // listen address of the cluster port; "" for none
-	ClusterAddr string           // advertised host:port
-	APIAddr     string           // advertised URL
-	Raft        raftstore.Config // timeouts only; the rest is filled in
+	Dir         string               // data directory; "" keeps everything in memory
+	Volume      *volumeimport.Volume // if set, Volume.Dir replaces Dir
+	StorageType string               // as configured: "raft", "file" or "inmem"
+	ClusterBind string               // listen address of the cluster port; "" for none
+	ClusterAddr string               // advertised host:port
+	APIAddr     string               // advertised URL
+	Raft        raftstore.Config     // timeouts only; the rest is filled in
 	Founding    founding.Options
 	Join        join.Options
 	Unseal      unseal.Options
@@ -77,7 +77,7 @@ type Node struct {
 	Joiner     *join.Joiner
 	Membership *membership.Membership
 	Restorer   *restore.Restorer
-	Snapshots  *transfer.Snapshots
+	Snapshots  *fileimport.Snapshots
 	Unsealer   *unseal.Unsealer
 
 	ctx  context.Context // done when the node stops
@@ -175,7 +175,7 @@ func New(config Config) *Node {
 	})
 
 	n.Ceremonies = ceremony.New(n.ctx, n, n.Active, n.logger)
-	n.Snapshots = transfer.New(n.ctx, n, transfer.Config{
+	n.Snapshots = fileimport.New(n.ctx, n, fileimport.Config{
 		Lock:    lock,
 		Files:   files,
 		Version: config.Session.Version,

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
+	"github.com/strongroom/strongroom/internal/cluster/fileimport"
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 	"github.com/strongroom/strongroom/internal/cluster/peerapi"
-	"github.com/strongroom/strongroom/internal/cluster/transfer"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -33,7 +33,7 @@ type State struct {
 	StorageType string
 	ClusterName string
 	ClusterID   string
-	Notice      *inplace.Notice // nil unless the node has unimported Vault data
+	Notice      *volumeimport.Notice // nil unless the node has unimported Vault data
 
 	HasOtherData bool // it is forked or has diverged, even if Fault names its disk
 
@@ -80,7 +80,7 @@ func (st *State) setSeal(seals *unseal.Seals, c seal.Config) {
 // system gives the system engines access to the node.
 type system struct {
 	*membership.Membership
-	*transfer.Snapshots
+	*fileimport.Snapshots
 	ceremony.Keyring
 	peerapi.AuditScan
 	node *Node

@@ -13,9 +13,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/backup/schedule"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -47,7 +47,7 @@ type Config struct {
 	Joiner  *join.Joiner
 	Pending *Pending
 	Files   member.Files
-	Volume  *inplace.Volume // may be nil
+	Volume  *volumeimport.Volume // may be nil
 	Lock    member.Lock
 	Seals   Seals
 	Logger  hclog.Logger

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -27,7 +27,7 @@ type Type struct {
 	// It stands in every mount table and is never enabled by hand.
 	Personal bool
 	// Readable gives exports a form of what is no text; nil: they have such values in base64.
-	Readable takeover.Readable
+	Readable mountimport.Readable
 	// Databases are the built-in database plugins of the database engine.
 	Databases []string
 }

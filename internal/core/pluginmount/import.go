@@ -6,11 +6,11 @@ import (
 
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
-// Import implements takeover.Importer. The plugin defines the format of its records, so the records are copied unchanged.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. The plugin defines the format of its records, so the records are copied unchanged.
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	for key, err := range from.Keys("") {
 		if err != nil {
 			return err
@@ -32,8 +32,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	return nil
 }
 
-// ImportLease implements takeover.LeaseImporter.
-func (b *backend) ImportLease(l takeover.Lease) ([]byte, error) {
+// ImportLease implements mountimport.LeaseImporter.
+func (b *backend) ImportLease(l mountimport.Lease) ([]byte, error) {
 	internal, err := json.Marshal(l.Internal)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // Since 1.10, Vault stores a short token but gives its client a long one: "hvs." and the base64url of a protobuf message
@@ -73,7 +73,7 @@ func insideJWT(raw string) string {
 
 // bytesField returns the last value of a field, or nil if the message lacks it or is malformed.
 func bytesField(message []byte, id int) (value []byte) {
-	err := takeover.EachField(message, func(f takeover.Field) error {
+	err := mountimport.EachField(message, func(f mountimport.Field) error {
 		if f.ID == id {
 			value = f.Bytes
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -132,7 +132,7 @@ func (k OldKeys) open(body string) (t *Token, ns string, err error) {
 
 	t = &Token{Type: Batch, Meta: map[string]string{}}
 	var ttl time.Duration
-	err = takeover.EachField(plain, func(f takeover.Field) (err error) {
+	err = mountimport.EachField(plain, func(f mountimport.Field) (err error) {
 		text := string(f.Bytes)
 		switch f.ID {
 		case 3:

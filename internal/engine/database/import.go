@@ -7,16 +7,16 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // credentialTypes lists the credential types, indexed by the number that the old server stores.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
-// Import implements takeover.Importer. It connects to no database. Each step needs the records that the previous ones stored.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. It connects to no database. Each step needs the records that the previous ones stored.
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	refused := map[string]*connection{} // the plugin and allowed roles of each connection that was not imported
-	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "config/", func(name string, r mountimport.Record) error {
 		stored, err := b.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
@@ -27,7 +27,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "role/", func(name string, r mountimport.Record) error {
 		if refused[r.Text("db_name")] != nil {
 			into.ReportLoss("roles/"+name, "not imported, because its connection was not imported")
 			return nil
@@ -50,7 +50,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 }
 
 // importConnection stores a connection without verifying it, and reports whether the connection was stored.
-func (b *backend) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+func (b *backend) importConnection(ctx context.Context, into mountimport.Target, name string, r mountimport.Record) (bool, error) {
 	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
 	external := !builtin && b.plugins != nil
@@ -123,7 +123,7 @@ func (b *backend) importConnection(ctx context.Context, into takeover.Target, na
 	})
 }
 
-func convertCredentialType(r takeover.Record) takeover.Record {
+func convertCredentialType(r mountimport.Record) mountimport.Record {
 	var kind int
 	if err := json.Unmarshal(r["credential_type"], &kind); err != nil {
 		return r
@@ -134,8 +134,8 @@ func convertCredentialType(r takeover.Record) takeover.Record {
 	return r
 }
 
-// ImportRevocation implements takeover.RevocationImporter.
-func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements mountimport.RevocationImporter.
+func (*backend) ImportRevocation(internal mountimport.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
 	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these statements
 	if l.Connection == "" || l.Name == "" {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
@@ -28,7 +28,7 @@ func TestImportFinishesRotations(t *testing.T) {
 	t.Cleanup(m.Engine.(engine.Closer).Close)
 	const last, earlier = "2020-01-02T00:00:00.5Z", "2020-01-01T00:00:00Z"
 	const never = `"rotation_period":6000000000000000000,"next_vault_rotation":"2200-01-01T00:00:00Z"`
-	lost := takeovertest.Import(t, m.Mounted, map[string]string{
+	lost := mountimporttest.Import(t, m.Mounted, map[string]string{
 		"config/pg": fmt.Sprintf(`{"plugin_name":%q,"allowed_roles":["*"],"connection_details":{"connection_url":%q,"username":"admin","password":"old","max_connection_lifetime":300}}`,
 			plugin, pg.URL("postgres", "")),
 		"static-role/pending": oldStaticRole("pending", "old", last, never),

@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -20,7 +20,7 @@ func oldStaticRole(user, password, last, schedule string) string {
 func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const period = `"rotation_period":60000000000`
-	lost := takeovertest.Import(t, m.Mounted, map[string]string{
+	lost := mountimporttest.Import(t, m.Mounted, map[string]string{
 		"config/pg":         `{"plugin_name":"mysql-database-plugin","allowed_roles":["*"],"connection_details":{"connection_url":"admin:secret@tcp(127.0.0.1:1)/"}}`,
 		"static-role/near":  oldStaticRole("app", "one", "2020-01-02T00:00:00Z", period),
 		"static-role/other": oldStaticRole("app", "two", "2020-01-01T00:00:00Z", period),
@@ -34,7 +34,7 @@ func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 func TestImportWithoutConnection(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const last, period = "2020-01-01T00:00:00Z", `"rotation_period":60000000000`
-	report := takeovertest.Report(t, m.Mounted, map[string]string{
+	report := mountimporttest.Report(t, m.Mounted, map[string]string{
 		"config/pg":           fmt.Sprintf(`{"plugin_name":%q,"allowed_roles":["allowed"],"connection_details":{"connection_url":"host=/nonexistent"}}`, plugin),
 		"static-role/allowed": oldStaticRole("a", "old", last, period),
 		"static-role/other":   oldStaticRole("b", "old", last, period),

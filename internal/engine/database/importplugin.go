@@ -7,18 +7,18 @@ import (
 	"maps"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // importPluginConnection is importConnection for an external plugin, which it does not start.
 // r holds this server's parameters, and details holds the plugin's.
 func (b *backend) importPluginConnection(
-	ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage,
+	ctx context.Context, into mountimport.Target, name string, r mountimport.Record, details json.RawMessage,
 ) (stored bool, err error) {
 	path := "config/" + name
 	body, unknown := r.RequestBody(commonFields())
 	if len(unknown) > 0 {
-		into.Alert(path, takeover.UnknownParameters(unknown))
+		into.Alert(path, mountimport.UnknownParameters(unknown))
 		return false, nil
 	}
 
@@ -36,7 +36,7 @@ func (b *backend) importPluginConnection(
 	var given map[string]any
 	if len(details) > 0 {
 		if err := json.Unmarshal(details, &given); err != nil {
-			return false, takeover.Malformed("the stored connection %s", name)
+			return false, mountimport.Malformed("the stored connection %s", name)
 		}
 	}
 

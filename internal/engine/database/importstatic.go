@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
 // oldStatic is a static role as the old server stores it. Durations are in nanoseconds.
 type oldStatic struct {
 	name   string
 	plugin string // the plugin of the role's connection; set only if that connection was not imported
-	takeover.Record
+	mountimport.Record
 
 	account struct {
 		Username    string        `json:"username"`
@@ -33,12 +33,12 @@ type oldStatic struct {
 
 // importStaticRoles imports a role and its password even if its connection was not imported,
 // provided that the connection allows the role and uses a built-in plugin.
-func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
+func importStaticRoles(ctx context.Context, from mountimport.Source, into mountimport.Target, refused map[string]*connection) error {
 	var all []*oldStatic
-	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "static-role/", func(name string, r mountimport.Record) error {
 		old := &oldStatic{name: name, Record: convertCredentialType(r)}
 		if err := json.Unmarshal(r["static_account"], &old.account); err != nil {
-			return takeover.Malformed("the stored static role %s", name)
+			return mountimport.Malformed("the stored static role %s", name)
 		}
 
 		const advice = ": read the role's credentials on the old server before you switch to this server"
@@ -80,7 +80,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 }
 
 // store keeps the role's password and next rotation time. An overdue rotation runs as soon as the mount is active.
-func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
+func (old *oldStatic) store(ctx context.Context, req *engine.Request, into mountimport.Target) error {
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
@@ -159,9 +159,9 @@ type oldRotation struct {
 }
 
 // importRotations resumes the latest unfinished rotation of each static role and connection.
-func importRotations(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importRotations(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	var all []*oldRotation
-	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "wal/", func(id string, r mountimport.Record) error {
 		old := &oldRotation{}
 		dataErr := json.Unmarshal(r["data"], old)
 		timeErr := json.Unmarshal(r["created_at"], &old.created)

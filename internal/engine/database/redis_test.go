@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
@@ -106,7 +106,7 @@ func TestRedisFormat(t *testing.T) {
 func TestImportRedisSettings(t *testing.T) {
 	m := newEmptyMount(t)
 	const stored = `{"plugin_name":"redis-database-plugin","allowed_roles":["*"],"connection_details":{"host":%q,"port":"1","tls":"false","ca_cert":"x","username":"u","password":"p","username_template":"x","connection_url":"x"}}`
-	report := takeovertest.Report(t, m.Mounted, map[string]string{
+	report := mountimporttest.Report(t, m.Mounted, map[string]string{
 		"config/r": fmt.Sprintf(stored, "127.0.0.1"), "config/pg": fmt.Sprintf(stored, "not a host"),
 		"static-role/app": oldStaticRole("app", "old", "2020-01-01T00:00:00Z", `"rotation_period":60000000000`),
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/database/dbms"
 	"github.com/strongroom/strongroom/internal/engine/database/redis"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // The plugin names of Vault and OpenBao. Either works with Redis and with Valkey.
@@ -215,7 +215,7 @@ func readRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 }
 
 // importRedis adjusts an imported connection so that it behaves as it did on the old server.
-func importRedis(r takeover.Record) {
+func importRedis(r mountimport.Record) {
 	r.Set("single_node", true)                                              // the old server never checked for other nodes
 	r.Drop("username_template", "tls_ca", "tls_certificate", "private_key") // it stored these, and ignored them
 	if r.IsBlank("host") {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
@@ -12,7 +12,7 @@ import (
 // the test that reads Vault's snapshot cannot be in this package.
 func RevokeImported(t *testing.T, objects string, leases [][]byte) {
 	f := newFixture(t)
-	if lost := takeovertest.Import(t, f.Mounted, map[string]string{"config": toJSON(f.config())}); len(lost) > 0 {
+	if lost := mountimporttest.Import(t, f.Mounted, map[string]string{"config": toJSON(f.config())}); len(lost) > 0 {
 		t.Fatal(lost)
 	}
 	f.namespace = "imported"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -20,9 +20,9 @@ const (
 	vaultLabelValue = "vault-plugin-secrets-kubernetes"
 )
 
-// Import implements takeover.Importer. It sends nothing to Kubernetes.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record { return r }); err != nil {
+// Import implements mountimport.Importer. It sends nothing to Kubernetes.
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	if err := mountimport.Write(ctx, from, into, "config", "config", func(r mountimport.Record) mountimport.Record { return r }); err != nil {
 		return err
 	}
 	if err := b.recordImportedCluster(ctx, into); err != nil {
@@ -30,7 +30,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 
 	createsAccounts := false
-	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "roles/", func(name string, r mountimport.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
 		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the write below rejects a malformed list
 		createsAccounts = createsAccounts || old.ServiceAccount == ""
@@ -49,7 +49,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 			"on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
 	}
 
-	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
+	return mountimport.EachRecord(ctx, from, "wal/", func(_ string, r mountimport.Record) error {
 		r.Flatten("data")
 		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+
 			": delete that object in Kubernetes if no lease uses it")
@@ -58,7 +58,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 }
 
 // recordImportedCluster stores the cluster of the imported leases, or adds an alert to the report if the config is unusable.
-func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
+func (b *backend) recordImportedCluster(ctx context.Context, into mountimport.Target) error {
 	var unusable error
 	var inPod bool
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
@@ -94,8 +94,8 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 	return err
 }
 
-// ImportRevocation implements takeover.RevocationImporter.
-func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements mountimport.RevocationImporter.
+func (*backend) ImportRevocation(internal mountimport.Record) ([]byte, error) {
 	namespace := internal.Text("service_account_namespace")
 	roleType := internal.Text("created_role_type")
 	hasUnknownRoleType := !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole

@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -21,7 +21,7 @@ func TestImportNotesAConfigForThePodsCluster(t *testing.T) {
 		`{"kubernetes_host":"https://127.0.0.1:2","service_account_jwt":"t"}`: false,
 	} {
 		m := enginetest.New(t, storage.NewMem(), "kubernetes/", func(engine.Env) (engine.Engine, error) { return newBackend(pod), nil }, nil)
-		report := takeovertest.Report(t, m, map[string]string{"config": config})
+		report := mountimporttest.Report(t, m, map[string]string{"config": config})
 		if notes := fmt.Sprint(report.Notes); len(report.Lost) > 0 || strings.Contains(notes, "another cluster") != want {
 			t.Errorf("%s: lost %v, notes %s", config, report.Lost, notes)
 		}

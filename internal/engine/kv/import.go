@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
@@ -29,12 +29,12 @@ func compactData(data []byte) ([]byte, error) {
 	return checkData(out.Bytes())
 }
 
-// Import implements takeover.Importer. Each record contains a secret's data, and is stored under the secret's path.
-func (plain) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. Each record contains a secret's data, and is stored under the secret's path.
+func (plain) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
 
-func importPlain(ctx context.Context, from takeover.Source, into takeover.Target, skip func(key string) bool) error {
+func importPlain(ctx context.Context, from mountimport.Source, into mountimport.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
 			return err
@@ -64,16 +64,16 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-func putImported(ctx context.Context, into takeover.Target, key string, value []byte) error {
+func putImported(ctx context.Context, into mountimport.Target, key string, value []byte) error {
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Put(key, value)
 		return nil
 	})
 }
 
-// Import implements takeover.Importer. A secret's metadata record has an encrypted key, so the path comes from its value.
+// Import implements mountimport.Importer. A secret's metadata record has an encrypted key, so the path comes from its value.
 // Each version's data is a separate record, keyed by a hash of the path and version.
-func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (versioned) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	prefix := from.BackendUUID() + "/"
 	salt, err := from.Get(prefix + "salt")
 	if err != nil {
@@ -108,7 +108,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 
 		if s.maxVersions > 0 && s.maxVersions < c.MaxVersions {
 			s.maxVersions = c.MaxVersions
-			into.Note("metadata/"+s.path, takeover.RaisedMaxVersions)
+			into.Note("metadata/"+s.path, mountimport.RaisedMaxVersions)
 		}
 
 		s.versionKey = func(n uint64) string {
@@ -126,7 +126,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 
 // importUnconverted imports the version 1 secrets that an unfinished upgrade left.
 // It runs first, so that a secret's version 2 copy overwrites its version 1 copy.
-func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
+func importUnconverted(ctx context.Context, from mountimport.Source, into mountimport.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
 		return err
@@ -134,7 +134,7 @@ func importUnconverted(ctx context.Context, from takeover.Source, into takeover.
 
 	const doneField = 2
 	done := false
-	err = takeover.EachField(value, func(f takeover.Field) error {
+	err = mountimport.EachField(value, func(f mountimport.Field) error {
 		if f.ID == doneField && f.Number != 0 {
 			done = true
 		}
@@ -156,7 +156,7 @@ const metadataCASField = 400
 
 const metadataCASLoss = "imported without metadata_cas_required, which is not supported: metadata can be updated without check-and-set"
 
-func importConfig(ctx context.Context, from takeover.Source, into takeover.Target, key string) (c config, err error) {
+func importConfig(ctx context.Context, from mountimport.Source, into mountimport.Target, key string) (c config, err error) {
 	value, err := from.Get(key)
 	if err != nil {
 		return c, err
@@ -165,7 +165,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		return c, nil
 	}
 
-	err = takeover.EachField(value, func(f takeover.Field) (err error) {
+	err = mountimport.EachField(value, func(f mountimport.Field) (err error) {
 		switch f.ID {
 		case 1:
 			c.MaxVersions = uint32(min(f.Number, mostVersions))
@@ -204,7 +204,7 @@ type oldSecret struct {
 func parseOldSecret(b []byte) (*oldSecret, error) {
 	s := &oldSecret{versions: map[uint64]version{}}
 	custom := map[string]string{}
-	err := takeover.EachField(b, func(f takeover.Field) (err error) {
+	err := mountimport.EachField(b, func(f mountimport.Field) (err error) {
 		switch f.ID {
 		case 1:
 			s.path = string(f.Bytes)
@@ -254,7 +254,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID} // by field number, from 1
-	err := takeover.EachField(b, func(f takeover.Field) error {
+	err := mountimport.EachField(b, func(f mountimport.Field) error {
 		if f.ID <= len(fields) {
 			*fields[f.ID-1] = string(f.Bytes)
 		}
@@ -273,7 +273,7 @@ func readAuthor(b []byte) ([]byte, error) {
 // readVersion parses one entry of the version map, and records who created and deleted that version.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
-	readMetadata := func(f takeover.Field) (err error) {
+	readMetadata := func(f mountimport.Field) (err error) {
 		switch f.ID {
 		case 1:
 			v.created, err = f.Nanoseconds()
@@ -290,12 +290,12 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	}
 
 	const mapKeyField = 1
-	err = takeover.EachField(b, func(f takeover.Field) error {
+	err = mountimport.EachField(b, func(f mountimport.Field) error {
 		if f.ID == mapKeyField {
 			n = f.Number
 			return nil
 		}
-		return takeover.EachField(f.Bytes, readMetadata)
+		return mountimport.EachField(f.Bytes, readMetadata)
 	})
 
 	if creator != nil {
@@ -318,7 +318,7 @@ func (s *oldSecret) firstImportable() uint64 {
 	return first
 }
 
-func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (s *oldSecret) store(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	if err := checkPath(s.path); err != nil {
 		into.ReportLoss("data/"+s.path, err.Error())
 		return s.skipVersions(from)
@@ -389,7 +389,7 @@ func (s *oldSecret) allAuthors() authors {
 }
 
 // loadVersionData returns the data of version n, or nil if that version is destroyed.
-func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) (data []byte, err error) {
+func (s *oldSecret) loadVersionData(from mountimport.Source, n uint64, v *version) (data []byte, err error) {
 	value, err := from.Get(s.versionKey(n))
 	if err != nil {
 		return nil, err
@@ -401,7 +401,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 		return nil, engine.Invalidf("this version's data is not in the snapshot")
 	}
 
-	err = takeover.EachField(value, func(f takeover.Field) error {
+	err = mountimport.EachField(value, func(f mountimport.Field) error {
 		if f.ID == 1 {
 			data = f.Bytes
 		}
@@ -418,7 +418,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 }
 
 // skipVersions keeps the secret's version records out of the import report.
-func (s *oldSecret) skipVersions(from takeover.Source) error {
+func (s *oldSecret) skipVersions(from mountimport.Source) error {
 	for n := range s.versions {
 		if err := from.Skip(s.versionKey(n)); err != nil {
 			return err

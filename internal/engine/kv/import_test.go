@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
 func TestImportReportsMetadataCAS(t *testing.T) {
 	const required = "\x80\x19\x01" // field 400 is true
 	m, _ := mountV2(t)
-	lost := takeovertest.Import(t, m, map[string]string{"/config": required, "/metadata/1": "\x0a\x01a" + required, "/metadata/2": "\x0a\x01b"})
+	lost := mountimporttest.Import(t, m, map[string]string{"/config": required, "/metadata/1": "\x0a\x01a" + required, "/metadata/2": "\x0a\x01b"})
 	if len(lost) != 2 || !strings.Contains(lost[0], "config: imported without metadata_cas_required") || !strings.Contains(lost[1], "metadata/a: imported without metadata_cas_required") {
 		t.Errorf("the report: %q", lost)
 	}
@@ -27,7 +27,7 @@ func TestImportReportsMetadataCAS(t *testing.T) {
 func TestImportKeepsTheVersionsThatVaultWouldKeep(t *testing.T) {
 	for _, c := range []struct{ mount, secret, want byte }{{8, 2, 8}, {8, 9, 9}, {8, 0, 0}, {0, 2, 2}} {
 		m, _ := mountV2(t)
-		report := takeovertest.Report(t, m, map[string]string{"/config": string([]byte{1 << 3, c.mount}), "/metadata/1": "\x0a\x01a" + string([]byte{7 << 3, c.secret})})
+		report := mountimporttest.Report(t, m, map[string]string{"/config": string([]byte{1 << 3, c.mount}), "/metadata/1": "\x0a\x01a" + string([]byte{7 << 3, c.secret})})
 		if got := do(m, "GET metadata/a", ""); !strings.Contains(got, fmt.Sprintf(`"max_versions":%d,`, c.want)) || !report.Complete() || (len(report.Notes) > 0) != (c.want != c.secret) {
 			t.Errorf("%+v: the metadata is %s, and the report %+v", c, got, report)
 		}
@@ -35,14 +35,14 @@ func TestImportKeepsTheVersionsThatVaultWouldKeep(t *testing.T) {
 }
 
 type failingSource struct {
-	takeover.Source
+	mountimport.Source
 	err error
 }
 
 func (s failingSource) Get(string) ([]byte, error) { return nil, s.err }
 
 type lossCounter struct {
-	takeover.Target
+	mountimport.Target
 	losses int
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Readable shows the secrets of a version 2 mount in exports; see takeover.Readable.
+// Readable shows the secrets of a version 2 mount in exports; see mountimport.Readable.
 type Readable struct{}
 
 // exportedSecret is a secret in an export. docs/format/export.md specifies it.
@@ -53,7 +53,7 @@ func (s *stamp) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// Show implements takeover.Readable.
+// Show implements mountimport.Readable.
 func (Readable) Show(key string, value []byte) json.RawMessage {
 	if !strings.HasPrefix(key, secretPrefix) || len(value) == 0 || value[0] != formatV2 {
 		return nil
@@ -90,7 +90,7 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 	return text
 }
 
-// Pack implements takeover.Readable.
+// Pack implements mountimport.Readable.
 func (Readable) Pack(exported json.RawMessage) ([]byte, error) {
 	var in exportedSecret
 	if err := json.Unmarshal(exported, &in); err != nil {

@@ -12,13 +12,13 @@ import (
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
 )
 
-// Import implements takeover.Importer. It does not connect to the directory. The engine is not a takeover.RevocationImporter,
+// Import implements mountimport.Importer. It does not connect to the directory. The engine is not a mountimport.RevocationImporter,
 // so each lease of a dynamic role or library check-out gets an alert in the import report.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	if err := takeover.EachRecord(ctx, from, "role/", func(name string, _ takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "role/", func(name string, _ mountimport.Record) error {
 		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. "+
 			"Revoke the role's leases on the old server before you switch to this server")
 		return nil
@@ -37,7 +37,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "library/", func(name string, _ mountimport.Record) error {
 		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. "+
 			"Before you switch to this server, use the old server to check in the library's accounts. "+
 			"Then create a static role for each account")
@@ -52,7 +52,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	return from.Skip("password/")
 }
 
-func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importConfig(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	value, err := from.Get(configKey)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if value == nil {
 		return nil
 	}
-	r, err := takeover.Parse(configKey, value)
+	r, err := mountimport.Parse(configKey, value)
 	if err != nil {
 		return err
 	}
@@ -131,11 +131,11 @@ type vaultRole struct {
 	Period       time.Duration `json:"rotation_period"`
 }
 
-func importRoles(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importRoles(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	var all []*vaultRole
-	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "static-role/", func(name string, r mountimport.Record) error {
 		old := &vaultRole{name: name}
-		unknown, err := takeover.Decode(r["static_account"], old)
+		unknown, err := mountimport.Decode(r["static_account"], old)
 		if err != nil {
 			return from.MarkUnread("static-role/" + name)
 		}
@@ -161,7 +161,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
+func (old *vaultRole) store(ctx context.Context, req *engine.Request, into mountimport.Target) error {
 	r := &role{
 		name:         old.name,
 		Username:     old.Username,
@@ -216,9 +216,9 @@ type vaultPending struct {
 }
 
 // importPending resumes the latest unfinished rotation of each role.
-func importPending(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importPending(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	var all []*vaultPending
-	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
+	if err := mountimport.EachRecord(ctx, from, "wal/", func(id string, r mountimport.Record) error {
 		old := &vaultPending{}
 		dataErr := json.Unmarshal(r["data"], old)
 		timeErr := json.Unmarshal(r["created_at"], &old.created)

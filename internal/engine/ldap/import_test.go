@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/engine/ldap"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
@@ -73,7 +73,7 @@ func TestImportOfOddRecords(t *testing.T) {
 	}
 	const earlier, last, never = "2020-01-01T00:00:00Z", "2020-01-02T00:00:00Z", `,"next_vault_rotation":"2200-01-01T00:00:00Z"`
 	m := enginetest.New(t, storage.NewMem(), "ldap/", ldap.Factory, nil)
-	lost := takeovertest.Import(t, m, map[string]string{
+	lost := mountimporttest.Import(t, m, map[string]string{
 		"config": fmt.Sprintf(`{"LDAP":{"url":%q,"certificate":%q,"binddn":%q,"bindpass":%q,"userdn":%q,"userattr":"uid"},"rotation_period":60}`,
 			dir.URL, dir.CA, ldaptest.Manager, ldaptest.Password("manager"), ldaptest.People),
 		"static-role/overdue": account("ada", "", "old", last, ""),
@@ -112,7 +112,7 @@ func TestImportedMountKeepsRotating(t *testing.T) {
 	dir.AddManager(t)
 	const dn, role = "uid=ada," + ldaptest.People, `{"static_account":{"username":%q,"dn":%q,"password":"old","rotation_period":3600000000000}}`
 	m := enginetest.New(t, storage.NewMem(), "ldap/", ldap.Factory, nil)
-	if lost := takeovertest.Import(t, m, map[string]string{
+	if lost := mountimporttest.Import(t, m, map[string]string{
 		"config": fmt.Sprintf(`{"LDAP":{"url":"%s/dc=example?uid,%[1]s/dc=example,dc=com","binddn":%q,"bindpass":%q,"userdn":%q,"userattr":"uid"}}`,
 			dir.URL, ldaptest.Manager, ldaptest.Password("manager"), ldaptest.People),
 		"static-role/by-name": fmt.Sprintf(role, "ada", ""),

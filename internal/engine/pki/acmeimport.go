@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -45,12 +45,12 @@ type oldOrder struct {
 
 // importACME imports the ACME settings, EAB keys, accounts and completed orders. The settings refer to roles and issuers,
 // so those must be imported first. If the settings are rejected, ACME stays disabled.
-func importACME(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	renameFields := func(r takeover.Record) takeover.Record {
+func importACME(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	renameFields := func(r mountimport.Record) mountimport.Record {
 		// Not a typo: Vault stores the field name with a trailing "=".
 		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy")
 	}
-	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", renameFields); err != nil {
+	if err := mountimport.Write(ctx, from, into, "config/acme", "config/acme", renameFields); err != nil {
 		return err
 	}
 
@@ -93,7 +93,7 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 
 // importRecord decodes the JSON at key and calls store with the result. An undecodable record is reported as not imported.
 func importRecord[T any](
-	ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error,
+	ctx context.Context, from mountimport.Source, into mountimport.Target, key string, store func(*engine.Request, *T) error,
 ) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -108,7 +108,7 @@ func importRecord[T any](
 }
 
 // store imports the account under its original ID, because clients remember the account URL.
-func (old *oldAccount) store(req *engine.Request, into takeover.Target, id string) error {
+func (old *oldAccount) store(req *engine.Request, into mountimport.Target, id string) error {
 	now := time.Now()
 	a := &account{
 		Status:    old.Status,

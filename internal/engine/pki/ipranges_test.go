@@ -7,7 +7,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 )
 
 func TestAllowedIPSANsCIDR(t *testing.T) {
@@ -28,7 +28,7 @@ func TestImportKeepsIPRanges(t *testing.T) {
 	_, v4, _ := net.ParseCIDR("10.0.0.0/8")
 	_, v6, _ := net.ParseCIDR("2001:db8::/32")
 	m := mount(t)
-	report := takeovertest.Report(t, m, map[string]string{
+	report := mountimporttest.Report(t, m, map[string]string{
 		"role/web":     fmt.Sprintf(`{"allowed_ip_sans_cidr":%s,"not_before_bound":"forbid","not_after_bound":"permit"}`, must1(json.Marshal([]net.IPNet{*v4, *v6}))),
 		"role/damaged": `{"allowed_ip_sans_cidr":[{"IP":"10.0.0.0"}]}`,
 		"role/bounded": `{"not_after_bound":"forbid"}`,

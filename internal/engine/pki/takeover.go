@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -33,8 +33,8 @@ type oldIssuer struct {
 	URLs        urls     `json:"aia_uris"`
 }
 
-// Import implements takeover.Importer. Issuers and roles come first, because ACME settings and certificates refer to them.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. Issuers and roles come first, because ACME settings and certificates refer to them.
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	// Skip Vault's tidy status, its migration status, and the data that this server rebuilds.
 	skipped := []string{
 		"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/",
@@ -54,17 +54,17 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 
-	dropVersion := func(r takeover.Record) takeover.Record { return r.Drop("version") }
+	dropVersion := func(r mountimport.Record) mountimport.Record { return r.Drop("version") }
 	for _, key := range []string{"urls", "config/cluster", "config/crl"} {
-		if err := takeover.Write(ctx, from, into, key, "config/"+path.Base(key), dropVersion); err != nil {
+		if err := mountimport.Write(ctx, from, into, key, "config/"+path.Base(key), dropVersion); err != nil {
 			return err
 		}
 	}
-	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
+	if err := mountimport.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
 		return err
 	}
 
-	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+	err = mountimport.EachRecord(ctx, from, "role/", func(name string, r mountimport.Record) error {
 		if !r.IsBlank("allow_token_displayname") {
 			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, "+
 				"so the role does not allow names based on the token's display name: use allowed_domains_template instead")
@@ -83,7 +83,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 
 // checkMigrated skips the mount if its CA exists only in the format before Vault 1.11.
 // config/ca_bundle alone does not show that, because Vault keeps it after the migration.
-func checkMigrated(from takeover.Source) error {
+func checkMigrated(from mountimport.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
 		return err
@@ -95,13 +95,13 @@ func checkMigrated(from takeover.Source) error {
 		return err
 	}
 	if bundle != nil && log == nil {
-		return takeover.WithholdMount("its CA is stored in the format that Vault used before 1.11: upgrade the old server first")
+		return mountimport.WithholdMount("its CA is stored in the format that Vault used before 1.11: upgrade the old server first")
 	}
 	return from.Skip("config/ca_bundle")
 }
 
 // convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's metrics.
-func convertAutoTidy(r takeover.Record) takeover.Record {
+func convertAutoTidy(r mountimport.Record) mountimport.Record {
 	hasTask := !r.IsBlank("tidy_cert_store") || !r.IsBlank("tidy_revoked_certs") || !r.IsBlank("tidy_expired_issuers")
 	for name := range inertTidySettings() {
 		if strings.HasPrefix(name, "tidy_") && !r.IsBlank(name) {
@@ -120,7 +120,7 @@ func convertAutoTidy(r takeover.Record) takeover.Record {
 	return r.Drop("maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
-func convertRole(r takeover.Record) takeover.Record {
+func convertRole(r mountimport.Record) mountimport.Record {
 	r.Drop("not_before_bound") // a request can never set not_before here
 	if r.Text("not_after_bound") == "permit" {
 		r.Drop("not_after_bound")
@@ -183,8 +183,8 @@ func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	return ids
 }
 
-func (c *config) importKeys(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
+func (c *config) importKeys(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	return mountimport.EachRecord(ctx, from, "config/key/", func(id string, r mountimport.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
 			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. "+
@@ -215,7 +215,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 }
 
 // importIssuers imports the keys and issuers, and records which key and issuer are the defaults.
-func (b *backend) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
+func (b *backend) importIssuers(ctx context.Context, from mountimport.Source, into mountimport.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
@@ -231,7 +231,7 @@ func (b *backend) importIssuers(ctx context.Context, from takeover.Source, into 
 		}
 		var old oldIssuer
 		if json.Unmarshal(value, &old) != nil {
-			return nil, takeover.Malformed("the stored issuer at %s", key)
+			return nil, mountimport.Malformed("the stored issuer at %s", key)
 		}
 
 		e, r, err := old.convert(c)
@@ -313,7 +313,7 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	return e, r, nil
 }
 
-func (c *config) importDefaults(from takeover.Source) error {
+func (c *config) importDefaults(from mountimport.Source) error {
 	for key, to := range map[string]*string{"config/issuers": &c.DefaultIssuer, "config/keys": &c.DefaultKey} {
 		value, err := from.Get(key)
 		if err != nil {
@@ -326,7 +326,7 @@ func (c *config) importDefaults(from takeover.Source) error {
 		}
 		if value != nil {
 			if err := json.Unmarshal(value, &old); err != nil {
-				return takeover.Malformed("the record at %s", key)
+				return mountimport.Malformed("the record at %s", key)
 			}
 		}
 
@@ -349,7 +349,7 @@ func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	return unknownAuthority
 }
 
-func (all importedCAs) importCertificates(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (all importedCAs) importCertificates(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
 			return err
@@ -391,7 +391,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 // importRevocation keeps a certificate on the CRL even if it cannot be parsed or verified, as with a SHA-1 signature.
 // An unreadable record skips the whole mount. Otherwise the next CRL would omit the certificate, and clients would accept it.
 func (all importedCAs) importRevocation(
-	ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64,
+	ctx context.Context, from mountimport.Source, into mountimport.Target, key string, crlNumber int64,
 ) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -405,7 +405,7 @@ func (all importedCAs) importRevocation(
 	}
 	digits := serialDigits(path.Base(key))
 	if err := json.Unmarshal(value, &old); err != nil || digits == "" {
-		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate",
+		return mountimport.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate",
 			path.Base(key))
 	}
 
@@ -430,7 +430,7 @@ func (all importedCAs) importRevocation(
 }
 
 // importCRLNumbers starts every CA above the old server's highest CRL number, because clients reject a lower one.
-func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (nextNumber int64, err error) {
+func (all importedCAs) importCRLNumbers(ctx context.Context, from mountimport.Source, into mountimport.Target) (nextNumber int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
 		return 0, err
@@ -440,7 +440,7 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 	}
 	if value != nil {
 		if err := json.Unmarshal(value, &old); err != nil {
-			return 0, takeover.Malformed("the record at crls/config")
+			return 0, mountimport.Malformed("the record at crls/config")
 		}
 	}
 
@@ -475,8 +475,8 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 	})
 }
 
-// ImportRevocation implements takeover.RevocationImporter.
-func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements mountimport.RevocationImporter.
+func (*backend) ImportRevocation(internal mountimport.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
 		return nil, engine.Invalidf("the lease does not contain its certificate's serial number")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 )
 
 // The import leaves out a whole mount or role if one of its restrictions cannot be imported.
@@ -18,7 +18,7 @@ func TestImportFailsClosed(t *testing.T) {
 		"config/acme":      {`{"enabled":true,"denied_roles":["web"]}`, "config/acme"},
 	} {
 		m := mount(t)
-		report := takeovertest.Report(t, m, map[string]string{key: c.value})
+		report := mountimporttest.Report(t, m, map[string]string{key: c.value})
 		if d := report.Dangerous(); len(d) != 1 || d[0].Path != c.at {
 			t.Errorf("%s: %v", key, report.Lost)
 		}
@@ -33,7 +33,7 @@ func TestImportKeepsUnparsableRevocation(t *testing.T) {
 	root := must(t, mount(t), "PUT root/generate/exported", with("common_name", "Root", "key_type", "ec"))
 	quote := func(name string) []byte { return must1(json.Marshal(root[name])) }
 	m := mount(t)
-	lost := takeovertest.Import(t, m, map[string]string{
+	lost := mountimporttest.Import(t, m, map[string]string{
 		"config/key/k":                    fmt.Sprintf(`{"private_key":%s}`, quote("private_key")),
 		"config/issuer/i":                 fmt.Sprintf(`{"id":"i","key_id":"k","usage":15,"certificate":%s}`, quote("certificate")),
 		"config/issuers":                  `{"default":"i"}`,
@@ -47,7 +47,7 @@ func TestImportKeepsUnparsableRevocation(t *testing.T) {
 
 func TestImportKeepsAnAutoTidyOfInertSettings(t *testing.T) {
 	m := mount(t)
-	takeovertest.Import(t, m, map[string]string{"config/auto-tidy": `{"enabled":true,"tidy_acme":true}`})
+	mountimporttest.Import(t, m, map[string]string{"config/auto-tidy": `{"enabled":true,"tidy_acme":true}`})
 	if got := must(t, m, "GET config/auto-tidy", ""); got["enabled"] != true {
 		t.Errorf("read back %v", got)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -17,8 +17,8 @@ type oldIssuer struct {
 	private, public string
 }
 
-// Import implements takeover.Importer. If the old mount has several CAs, only the default is imported.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+// Import implements mountimport.Importer. If the old mount has several CAs, only the default is imported.
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	for _, known := range []string{"salt", "config/legacyMigrationInfo"} {
 		if err := from.Skip(known); err != nil {
 			return err
@@ -31,7 +31,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 
 	var passwordRoles []string
-	err = takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
+	err = mountimport.EachRecord(ctx, from, "roles/", func(name string, r mountimport.Record) error {
 		issuerRef := r.Text("issuer_ref")
 		usesDefaultCA := issuerRef == "" || issuerRef == "default" || issuerRef == defaultCA.id || issuerRef == defaultCA.name
 		if !usesDefaultCA {
@@ -54,13 +54,13 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	if err := importZeroAddress(ctx, from, into, passwordRoles); err != nil {
 		return err
 	}
-	return takeover.EachRecord(ctx, from, "otp/", func(_ string, r takeover.Record) error {
+	return mountimport.EachRecord(ctx, from, "otp/", func(_ string, r mountimport.Record) error {
 		into.ReportLoss("creds/"+r.Text("role_name"), "unused one-time passwords are not imported: request new ones")
 		return nil
 	})
 }
 
-func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA oldIssuer, err error) {
+func importDefaultCA(ctx context.Context, from mountimport.Source, into mountimport.Target) (defaultCA oldIssuer, err error) {
 	// The legacy CA remains in storage after the migration to issuers. Always read it, so that the import report does not list it.
 	defaultCA, err = readLegacyCA(from)
 	if err != nil {
@@ -73,7 +73,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 	}
 	var defaultID string
 	if value != nil {
-		r, err := takeover.Parse("config/issuers", value)
+		r, err := mountimport.Parse("config/issuers", value)
 		if err != nil {
 			return defaultCA, err
 		}
@@ -81,7 +81,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 		defaultCA = oldIssuer{} // the issuers replace the legacy CA
 	}
 
-	err = takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
+	err = mountimport.EachRecord(ctx, from, "config/issuer/", func(id string, r mountimport.Record) error {
 		if id != defaultID {
 			into.ReportLoss("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
 			return nil
@@ -96,12 +96,12 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 		return defaultCA, nil
 	}
 
-	keys := takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public)
+	keys := mountimport.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public)
 	return defaultCA, into.Write(ctx, "config/ca", keys)
 }
 
 // readLegacyCA reads the CA from the older storage layout, which has only one CA per mount.
-func readLegacyCA(from takeover.Source) (ca oldIssuer, err error) {
+func readLegacyCA(from mountimport.Source) (ca oldIssuer, err error) {
 	ca.private, err = readLegacyKey(from, "config/ca_private_key", "config/ca_bundle")
 	if err != nil {
 		return ca, err
@@ -111,13 +111,13 @@ func readLegacyCA(from takeover.Source) (ca oldIssuer, err error) {
 }
 
 // readLegacyKey reads a key from the JSON record at jsonPath, or else from plainPath, where the oldest versions store plain text.
-func readLegacyKey(from takeover.Source, jsonPath, plainPath string) (string, error) {
+func readLegacyKey(from mountimport.Source, jsonPath, plainPath string) (string, error) {
 	value, err := from.Get(jsonPath)
 	if err != nil {
 		return "", err
 	}
 	if value != nil {
-		r, err := takeover.Parse(jsonPath, value)
+		r, err := mountimport.Parse(jsonPath, value)
 		if err != nil {
 			return "", err
 		}
@@ -131,7 +131,7 @@ func readLegacyKey(from takeover.Source, jsonPath, plainPath string) (string, er
 	return string(value), nil
 }
 
-func convertRole(r takeover.Record) takeover.Record {
+func convertRole(r mountimport.Record) mountimport.Record {
 	var version int
 	_ = json.Unmarshal(r["role_version"], &version) // the oldest format has no role_version
 	if version < 3 {
@@ -156,7 +156,7 @@ func convertRole(r takeover.Record) takeover.Record {
 }
 
 // importZeroAddress imports the role list at config/zeroaddress. It leaves out any role that was not imported or is not an OTP role.
-func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.Target, roles []string) error {
+func importZeroAddress(ctx context.Context, from mountimport.Source, into mountimport.Target, roles []string) error {
 	value, err := from.Get("config/zeroaddress")
 	if err != nil {
 		return err

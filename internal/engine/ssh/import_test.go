@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 )
 
 // newKeyPair returns a private key in ssh-keygen's format, and its public key.
@@ -65,7 +65,7 @@ func TestImport(t *testing.T) {
 			}
 		}
 		m := mount(t)
-		lost := takeovertest.Import(t, m.Mounted, records)
+		lost := mountimporttest.Import(t, m.Mounted, records)
 		if !slices.EqualFunc(lost, want, strings.HasPrefix) {
 			t.Errorf("%s: lost %q, want %q", name, lost, want)
 		}
@@ -83,7 +83,7 @@ func TestImport(t *testing.T) {
 func TestImportLeavesRejectedRolesOutOfZeroAddress(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
-	takeovertest.Import(t, m.Mounted, map[string]string{
+	mountimporttest.Import(t, m.Mounted, map[string]string{
 		"config/zeroaddress": `{"roles":["hosts"]}`,
 		"roles/hosts":        `{"key_type":"otp","default_user":"ubuntu","only_mondays":true}`,
 	})

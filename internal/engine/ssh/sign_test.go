@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 )
 
 // A user certificate has the role's settings. An SSH server that trusts the CA accepts the certificate.
@@ -137,7 +137,7 @@ func TestCommasCanBeForbidden(t *testing.T) {
 		ca := body{"key_type": "ca", "allow_user_certificates": true, "allow_host_certificates": true, "allow_bare_domains": true,
 			"allowed_users": entry, "allowed_users_template": true, "allowed_domains": entry, "allowed_domains_template": true, setting: commas}
 		m := mountWithCA(t)
-		if lost := takeovertest.Import(t, m.Mounted, map[string]string{"roles/imported": toJSON(ca)}); len(lost) > 0 {
+		if lost := mountimporttest.Import(t, m.Mounted, map[string]string{"roles/imported": toJSON(ca)}); len(lost) > 0 {
 			t.Fatal(lost)
 		}
 		m.write("roles/ca", ca)

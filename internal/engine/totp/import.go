@@ -5,15 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // algorithms lists the hash algorithms. The old server stores an algorithm as an index into this list.
 var algorithms = []string{"SHA1", "SHA256", "SHA512"}
 
-// Import implements takeover.Importer.
-func (backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	return takeover.EachRecord(ctx, from, "key/", func(name string, r takeover.Record) error {
+// Import implements mountimport.Importer.
+func (backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
+	return mountimport.EachRecord(ctx, from, "key/", func(name string, r mountimport.Record) error {
 		var algorithm, period int
 		algorithmErr := json.Unmarshal(r["algorithm"], &algorithm)
 		periodErr := json.Unmarshal(r["period"], &period)

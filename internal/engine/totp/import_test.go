@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
-	"github.com/strongroom/strongroom/internal/engine/takeover/takeovertest"
+	"github.com/strongroom/strongroom/internal/engine/mountimport/mountimporttest"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -15,7 +15,7 @@ import (
 func TestImport(t *testing.T) {
 	t.Parallel()
 	m, same := enginetest.New(t, storage.NewMem(), "totp/", Factory, nil), enginetest.New(t, storage.NewMem(), "totp/", Factory, nil)
-	lost := takeovertest.Import(t, m, map[string]string{
+	lost := mountimporttest.Import(t, m, map[string]string{
 		"key/ada": `{"key":"JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP","issuer":"Example","account_name":"ada","period":3600,"algorithm":1,"digits":8,"skew":0}`,
 		"key/md5": `{"key":"JBSWY3DPEHPK3PXP","period":30,"algorithm":3,"digits":6,"skew":1}`,
 	})

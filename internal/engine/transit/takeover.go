@@ -8,17 +8,17 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
-// Import implements takeover.Importer. The old server stores each key in two records, policy/NAME and archive/NAME. Together they
+// Import implements mountimport.Importer. The old server stores each key in two records, policy/NAME and archive/NAME. Together they
 // have the same format as a backup.
-func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
 	}
-	unchanged := func(r takeover.Record) takeover.Record { return r }
-	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", unchanged); err != nil {
+	unchanged := func(r mountimport.Record) mountimport.Record { return r }
+	if err := mountimport.Write(ctx, from, into, "config/cache", "cache-config", unchanged); err != nil {
 		return err
 	}
 
@@ -50,7 +50,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 
 // importUpsert imports config/keys. If that fails, the mount is skipped, because losing the disable_upsert setting would let
 // callers create keys through the encrypt endpoint.
-func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
+func importUpsert(ctx context.Context, from mountimport.Source, into mountimport.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 		return nil
 	}
 
-	r, err := takeover.Parse("config/keys", value)
+	r, err := mountimport.Parse("config/keys", value)
 	if err != nil {
 		return err
 	}
@@ -69,12 +69,12 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 		return err
 	}
 	if !stored {
-		return takeover.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
+		return mountimport.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
 	}
 	return nil
 }
 
-func readOldKey(from takeover.Source, name string) (*backup, error) {
+func readOldKey(from mountimport.Source, name string) (*backup, error) {
 	in := new(backup)
 	parts := []struct {
 		key string
@@ -93,7 +93,7 @@ func readOldKey(from takeover.Source, name string) (*backup, error) {
 			continue
 		}
 		if err := json.Unmarshal(value, part.out); err != nil {
-			return nil, takeover.Malformed("the stored key at %s", part.key)
+			return nil, mountimport.Malformed("the stored key at %s", part.key)
 		}
 		clear(value)
 	}

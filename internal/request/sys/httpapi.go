@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
@@ -189,7 +189,7 @@ func httpRoutes() []engine.Route {
 		{Path: "unseal", Help: "Submit a key share to unseal the node, or reset the unseal progress.", Answers: engine.Answers{engine.Update: engine.Bare{Data: SealStatus{}}}, Write: byHTTP, Fields: []engine.Field{share,
 			{Name: "reset", Type: engine.Bool, Help: "Discard the shares submitted so far."}, {Name: "migrate", Type: engine.Bool, Help: "Use this share for a seal migration."}}},
 		{Path: "storage/import-in-place", Help: "Create a cluster from the data that Vault left in this node's storage directory.", Write: byHTTP,
-			Answers: engine.Answers{engine.Update: takeover.Report{}}, Fields: []engine.Field{
+			Answers: engine.Answers{engine.Update: mountimport.Report{}}, Fields: []engine.Field{
 				{Name: "keys", Type: engine.StringList, Help: "Vault's unseal keys, or its recovery keys."},
 				{Name: "lost_nodes", Type: engine.StringList, Help: "IDs of the Vault nodes that are permanently lost."},
 				{Name: "dry_run", Type: engine.Bool, Help: "Only report what would be imported."},

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // snapshotRoutes declare sys/storage/raft/snapshot and its siblings, for authorization and help. Their bodies are
@@ -16,7 +16,7 @@ func snapshotRoutes() []engine.Route {
 		{Path: streamed, Help: "Take a snapshot, or restore a snapshot of this cluster.", Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored},
 			External: true, Read: notStreamed, Write: notStreamed},
 		{Path: streamed + "-force", Help: "Restore a snapshot, even if it is from another cluster.", Answers: engine.Answers{engine.Update: restored}, External: true, Write: notStreamed},
-		{Path: streamed + "-import", Help: "Import a Vault or OpenBao snapshot into this new cluster.", Sudo: true, RootOnly: true, Answers: engine.Answers{engine.Update: takeover.Report{}},
+		{Path: streamed + "-import", Help: "Import a Vault or OpenBao snapshot into this new cluster.", Sudo: true, RootOnly: true, Answers: engine.Answers{engine.Update: mountimport.Report{}},
 			Fields: importFields(), External: true, Write: notStreamed},
 	}
 }

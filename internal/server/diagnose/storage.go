@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
@@ -32,7 +32,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 			advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
 	}
 
-	dir := inplace.DataDir(s.Path)
+	dir := volumeimport.DataDir(s.Path)
 	out := []result{checkDirectory("Directory", existing)}
 	out = append(out, checkMode(s.Path, 0o002, "change", "o-rwx")...)
 	out = append(out, checkOwners(dir)...)

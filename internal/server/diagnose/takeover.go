@@ -12,9 +12,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
@@ -22,7 +22,7 @@ import (
 // DryRunTakeover implements "operator import -in-place -dry-run -config". The checks of this package cover what a running Vault keeps
 // a second server from trying: its directory, its ports and its PID file. [server.DryRunImport] does the rest.
 func DryRunTakeover(ctx context.Context, configPaths []string, snapshot io.Reader, warnings io.Writer,
-	readKeys func(recovery bool, threshold int) ([]string, error)) (*takeover.Report, error) {
+	readKeys func(recovery bool, threshold int) ([]string, error)) (*mountimport.Report, error) {
 	opts := server.Options{ConfigPaths: configPaths}
 	config, configWarnings, err := opts.Config()
 	for _, w := range configWarnings {
@@ -71,7 +71,7 @@ func checkVaultDirectory(dir string) []result {
 			advise("Run the command on a Vault node, with that node's configuration.")}
 	}
 
-	ours := member.Files{Dir: inplace.DataDir(dir)}
+	ours := member.Files{Dir: volumeimport.DataDir(dir)}
 	if _, err := os.Stat(ours.IdentityPath()); err == nil {
 		return []result{failure(name, "%s has the data of an earlier takeover", ours.Dir).
 			advise("Follow docs/guides/coming-from-vault.md#try-again.")}

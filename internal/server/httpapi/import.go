@@ -11,8 +11,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
-	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
+	"github.com/strongroom/strongroom/internal/request/storageimport"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
@@ -29,21 +29,21 @@ const (
 
 // importResponse puts the report in Vault's response envelope.
 type importResponse struct {
-	RequestID     string           `json:"request_id"`
-	LeaseID       string           `json:"lease_id"`
-	Renewable     bool             `json:"renewable"`
-	LeaseDuration int              `json:"lease_duration"`
-	Data          *takeover.Report `json:"data"`
-	WrapInfo      *struct{}        `json:"wrap_info"`
-	Warnings      []string         `json:"warnings"`
-	Auth          *struct{}        `json:"auth"`
-	MountType     string           `json:"mount_type"`
+	RequestID     string              `json:"request_id"`
+	LeaseID       string              `json:"lease_id"`
+	Renewable     bool                `json:"renewable"`
+	LeaseDuration int                 `json:"lease_duration"`
+	Data          *mountimport.Report `json:"data"`
+	WrapInfo      *struct{}           `json:"wrap_info"`
+	Warnings      []string            `json:"warnings"`
+	Auth          *struct{}           `json:"auth"`
+	MountType     string              `json:"mount_type"`
 }
 
 // importForm holds the form fields that precede the snapshot.
 type importForm struct {
 	keys    vaultstorage.Credentials
-	options migrate.Options
+	options storageimport.Options
 	fields  map[string]any // the request data for policy checks and the audit log
 }
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/declare"
-	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
+	"github.com/strongroom/strongroom/internal/cluster/volumeimport"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
@@ -214,7 +214,7 @@ func TestUploadNeverReplacesData(t *testing.T) {
 	p := cluster(t, 1, func(c *node.Config) {
 		volumes.Unpack(t, "crashed-0", c.Dir, "127.0.0.1:00001", "127.0.0.1:00002", "127.0.0.1:00003") // nothing is dialed
 		var err error
-		if c.Volume, err = inplace.Open(c.Dir); err != nil {
+		if c.Volume, err = volumeimport.Open(c.Dir); err != nil {
 			t.Fatal(err)
 		}
 	})[0]

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-const testdataDir = "../../request/migrate/testdata/openbao-2.6.2/"
+const testdataDir = "../../request/storageimport/testdata/openbao-2.6.2/"
 
 // loadSnapshot returns an OpenBao snapshot and its unseal key shares.
 func loadSnapshot(t testing.TB) (file []byte, shares [][]byte) {

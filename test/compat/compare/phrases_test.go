@@ -69,7 +69,7 @@ var unrecordedPhrases = []struct{ text, client, file string }{
 	{"invalid mount accessor", hvacTests, "internal/request/identityapi/identity.go"},
 	{"unknown audit backend", hvacTests, "internal/observe/audit/admin.go"},
 	{"invalid 'tls_min_version'", hvacTests, "internal/auth/ldapconn/server.go"},
-	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/transfer/snapshots.go"},
+	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/fileimport/snapshots.go"},
 }
 
 // phrasesIn returns the phrases that a message contains.

@@ -25,12 +25,12 @@ import (
 	kubeengine "github.com/strongroom/strongroom/internal/engine/kubernetes"
 	"github.com/strongroom/strongroom/internal/engine/kv"
 	ldapengine "github.com/strongroom/strongroom/internal/engine/ldap"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/pki"
 	"github.com/strongroom/strongroom/internal/engine/ssh"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
 	"github.com/strongroom/strongroom/internal/engine/totp"
 	"github.com/strongroom/strongroom/internal/engine/transit"
-	"github.com/strongroom/strongroom/internal/request/migrate"
+	"github.com/strongroom/strongroom/internal/request/storageimport"
 	"github.com/strongroom/strongroom/internal/storage/vaultstorage"
 )
 
@@ -102,9 +102,9 @@ func (c *Cluster) Run(t *testing.T, test func(t *testing.T, s *activetest.Server
 }
 
 // Import imports the cluster into s.
-func (c *Cluster) Import(t testing.TB, s *activetest.Server) *takeover.Report {
+func (c *Cluster) Import(t testing.TB, s *activetest.Server) *mountimport.Report {
 	t.Helper()
-	report, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{})
+	report, err := s.Session.Import(t.Context(), c.Open(t), storageimport.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

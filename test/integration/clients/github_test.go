@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport/liveimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 
@@ -22,7 +22,7 @@ func TestGitHubLogin(t *testing.T) {
 	write("auth/github/config", map[string]any{"organization": githubtest.Org, "base_url": github.URL, "ttl": "1h"})
 	write("auth/github/map/teams/Dev", map[string]any{"value": "dev, build"})
 	write("auth/github/map/users/ada", map[string]any{"value": "own"})
-	if report := must[*takeover.Report](t)(mirror.New(mirror.Config{From: from, To: to}).Run(t.Context())); len(report.Lost) != 1 { // only tokens are lost
+	if report := must[*mountimport.Report](t)(liveimport.New(liveimport.Config{From: from, To: to}).Run(t.Context())); len(report.Lost) != 1 { // only tokens are lost
 		t.Errorf("not copied: %v", report.Lost)
 	}
 	login := must[*api.Secret](t)(to.Logical().Write("auth/github/login", map[string]any{"token": githubtest.Ada}))

@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport/liveimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
@@ -38,20 +38,20 @@ func (m mirrored) write(c *api.Client, at string, parameters ...string) *api.Sec
 	return must[*api.Secret](m.T)(c.Logical().Write(at, data))
 }
 
-func (m mirrored) copyOnce() *takeover.Report {
+func (m mirrored) copyOnce() *mountimport.Report {
 	m.Helper()
-	return must[*takeover.Report](m.T)(mirror.New(mirror.Config{From: m.from, To: m.to}).Run(m.Context()))
+	return must[*mountimport.Report](m.T)(liveimport.New(liveimport.Config{From: m.from, To: m.to}).Run(m.Context()))
 }
 
 // alerts checks that exactly these paths are in the security section.
-func (m mirrored) alerts(report *takeover.Report, want ...string) {
+func (m mirrored) alerts(report *mountimport.Report, want ...string) {
 	m.Helper()
 	var got []string
 	for _, l := range report.Dangerous() {
 		got = append(got, l.Path)
 	}
 	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
-		m.Errorf("want alerts for %v:\n%s", want, takeover.FormatLossList(report.Dangerous(), 100, 0))
+		m.Errorf("want alerts for %v:\n%s", want, mountimport.FormatLossList(report.Dangerous(), 100, 0))
 	}
 }
 
@@ -145,7 +145,7 @@ func TestMirrorReportsLeftovers(t *testing.T) {
 	})
 	report := m.copyOnce()
 	m.alerts(report, want...)
-	if lines := takeover.FormatLossList(report.Dangerous(), 100, 0); strings.Contains(lines, "\n") {
+	if lines := mountimport.FormatLossList(report.Dangerous(), 100, 0); strings.Contains(lines, "\n") {
 		t.Errorf("the alerts are not folded:\n%s", lines)
 	}
 }
@@ -187,7 +187,7 @@ func TestMirrorReportsReplacedPolicies(t *testing.T) {
 			stop()
 		}
 	}
-	m.alerts(must[*takeover.Report](t)(mirror.New(mirror.Config{From: m.from, To: m.to, Interval: time.Millisecond, Progress: say}).Run(ctx)), "sys/policies/acl/mine")
+	m.alerts(must[*mountimport.Report](t)(liveimport.New(liveimport.Config{From: m.from, To: m.to, Interval: time.Millisecond, Progress: say}).Run(ctx)), "sys/policies/acl/mine")
 	allow(m.to, "default", "other")
 	m.alerts(m.copyOnce(), "sys/policies/acl/default")
 }
@@ -201,7 +201,7 @@ func TestMirrorIntoNamespace(t *testing.T) {
 	v.to = v.to.WithNamespace("team")
 	report := v.copyOnce(t)
 	for _, at := range []string{"sys/quotas/rate-limit/all", "sys/quotas/config", "sys/config/cors", "sys/config/auditing/request-headers", "sys/audit/file/"} {
-		if !slices.ContainsFunc(report.Lost, func(l takeover.Loss) bool { return l.Path == at }) {
+		if !slices.ContainsFunc(report.Lost, func(l mountimport.Loss) bool { return l.Path == at }) {
 			t.Errorf("the report lacks %s", at)
 		}
 	}

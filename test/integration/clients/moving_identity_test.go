@@ -8,14 +8,14 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport/liveimport"
 )
 
 // Names that a path would change stay apart, keep their spelling, and are deleted with their originals.
 func TestMirrorKeepsIdentityNames(t *testing.T) {
 	t.Parallel()
 	m := startMirrored(t)
-	copier := mirror.New(mirror.Config{From: m.from, To: m.to})
+	copier := liveimport.New(liveimport.Config{From: m.from, To: m.to})
 	names := []string{"Org", "Org/Dev", "/Org/Dev", "Org//Dev", "x/../Org"}
 	check := func() {
 		t.Helper()

@@ -13,14 +13,14 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport/liveimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 
 // limitedMirror is one process that syncs repeatedly, with tokens that the test can restrict.
 type limitedMirror struct {
 	mirrored
-	process *mirror.Mirror
+	process *liveimport.Mirror
 }
 
 func startLimitedMirror(t *testing.T) *limitedMirror {
@@ -31,7 +31,7 @@ func startLimitedMirror(t *testing.T) *limitedMirror {
 		c.SetToken(must[*api.Secret](t)(root.Auth().Token().Create(&api.TokenCreateRequest{Policies: []string{m.policyName(root)}})).Auth.ClientToken)
 		return c
 	}
-	m.process = mirror.New(mirror.Config{From: limited(m.from), To: limited(m.to)})
+	m.process = liveimport.New(liveimport.Config{From: limited(m.from), To: limited(m.to)})
 	return m
 }
 
@@ -54,15 +54,15 @@ func (m *limitedMirror) restrict(c *api.Client, capability string, paths ...stri
 
 func (m *limitedMirror) unrestrict(c *api.Client) { m.restrict(c, "") }
 
-func (m *limitedMirror) restart() { m.process = mirror.New(m.process.Config) }
+func (m *limitedMirror) restart() { m.process = liveimport.New(m.process.Config) }
 
 // syncTwice checks whether each of two syncs reports the paths as lost.
 func (m *limitedMirror) syncTwice(wantLost bool, paths ...string) {
 	m.Helper()
 	for pass := range 2 {
-		report := must[*takeover.Report](m.T)(m.process.Run(m.Context()))
+		report := must[*mountimport.Report](m.T)(m.process.Run(m.Context()))
 		for _, path := range paths {
-			if lost := slices.ContainsFunc(report.Lost, func(l takeover.Loss) bool { return l.Path == path }); lost != wantLost {
+			if lost := slices.ContainsFunc(report.Lost, func(l mountimport.Loss) bool { return l.Path == path }); lost != wantLost {
 				m.Errorf("sync %d: %s is reported: %t, want %t", pass+1, path, lost, wantLost)
 			}
 		}
@@ -255,8 +255,8 @@ func TestMirrorResumesWithoutLastCopiedVersion(t *testing.T) {
 		m.put(m.from, name, "three")
 	}
 
-	report := must[*takeover.Report](t)(m.process.Run(t.Context()))
-	if !slices.ContainsFunc(report.Notes, func(n takeover.Note) bool { return n.Path == "secret/data/pruned" }) {
+	report := must[*mountimport.Report](t)(m.process.Run(t.Context()))
+	if !slices.ContainsFunc(report.Notes, func(n mountimport.Note) bool { return n.Path == "secret/data/pruned" }) {
 		t.Errorf("the versions that were not compared have no note: %v", report.Notes)
 	}
 

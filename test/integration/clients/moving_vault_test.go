@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/cli/commands/migrate/mirror"
-	"github.com/strongroom/strongroom/internal/engine/takeover"
+	"github.com/strongroom/strongroom/internal/cli/commands/importexport/liveimport"
+	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
@@ -59,8 +59,8 @@ func (v *recordedVault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (v *recordedVault) change(do func()) { v.mu.Lock(); defer v.mu.Unlock(); do() }
 
 // copyOnce does what a run of `operator import -from -once` does.
-func (v *recordedVault) copyOnce(t *testing.T) *takeover.Report {
-	return must[*takeover.Report](t)(mirror.New(mirror.Config{From: v.from, To: v.to}).Run(t.Context()))
+func (v *recordedVault) copyOnce(t *testing.T) *mountimport.Report {
+	return must[*mountimport.Report](t)(liveimport.New(liveimport.Config{From: v.from, To: v.to}).Run(t.Context()))
 }
 
 // copied is what the new server has at a path, or nil.
@@ -80,7 +80,7 @@ func TestMirrorCoversVault(t *testing.T) {
 	paths := regexp.MustCompile(`\?|/id/|^sys/(auth|mounts|rotate/config|config/auditing/request-headers|policies/acl/(root|templated))$|^auth/token/lookup-self|^pki/(issuer/|key/|config/(issuers|keys))|^identity/(mfa/method/totp/|oidc/provider/default)`)
 	fields := regexp.MustCompile(`_time$|^(id|aliases|metadata|versions)$|(entity|group)_ids$|backoff|^(acme_account|revocation_queue)_safety_buffer$|^(connection_details|modify_index|last_updated_by|allowed_headers)$`)
 	for at, want := range v.responses {
-		if paths.MatchString(at) || slices.ContainsFunc(report.Lost, func(l takeover.Loss) bool {
+		if paths.MatchString(at) || slices.ContainsFunc(report.Lost, func(l mountimport.Loss) bool {
 			return l.Path == at && (l.Dangerous || v.copied(at) == nil) || strings.HasPrefix(at, strings.TrimSuffix(l.Path, "/")+"/") && l.Dangerous
 		}) {
 			continue
@@ -112,7 +112,7 @@ func TestMirrorWithholds(t *testing.T) {
 	withheld := func(paths ...string) {
 		t.Helper()
 		for _, at := range paths {
-			reported := slices.ContainsFunc(report.Dangerous(), func(l takeover.Loss) bool { return strings.HasPrefix(at, l.Path) })
+			reported := slices.ContainsFunc(report.Dangerous(), func(l mountimport.Loss) bool { return strings.HasPrefix(at, l.Path) })
 			if got := v.copied(at); !reported || got != nil && got["disabled"] != true && got["userdn"] != "" {
 				t.Errorf("%s: reported %t, on the new server %v", at, reported, got)
 			}

@@ -34,7 +34,7 @@ func migrationFixtures() map[string]fixture {
 const (
 	migrationDataDir = "/opt/vault/data"
 	migrationVault   = "../../helpers/vaultdata/ordinary-2.0"
-	migrationOpenBao = "../../../internal/request/migrate/testdata/openbao-2.6.2"
+	migrationOpenBao = "../../../internal/request/storageimport/testdata/openbao-2.6.2"
 )
 
 // migrationKeys reads a recorded cluster's keys from a file in the format of `operator init -format=json`.

@@ -1,0 +1,2 @@
+// Package importexport has `operator import` and `operator export`.
+package importexport

@@ -1,2 +1,0 @@
-// Package migrate has `operator import` and `operator export`.
-package migrate
