@@ -6,7 +6,6 @@
 package auth
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -171,24 +170,4 @@ func (t *Token) Renewed(granted *engine.Grant) (*engine.Grant, error) {
 		return nil, engine.Invalidf("cannot renew the token because its policies have changed: log in again")
 	}
 	return t.Grant(), nil
-}
-
-// ListFields are the paging parameters of List.
-func ListFields() []engine.Field {
-	return []engine.Field{
-		{Name: "after", Help: "List only the names that sort after this name."},
-		{Name: "limit", Type: engine.Int, Help: "Maximum number of names to list. 0 lists all."},
-	}
-}
-
-// List answers the names below folder of the mount's storage.
-func List(ctx context.Context, req *engine.Request, folder string) (*engine.Response, error) {
-	names, err := req.Storage.List(ctx, folder, req.Data.String("after"), int(req.Data.Int("limit")))
-	if err != nil {
-		return nil, err
-	}
-	if len(names) == 0 {
-		return nil, engine.ErrNotFound
-	}
-	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }

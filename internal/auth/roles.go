@@ -7,18 +7,8 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 )
-
-// Visit calls visit for each document, and stops at the first error. It bypasses the cache, to avoid evicting entries that logins need.
-func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(name string, v *T) error) error {
-	return req.Storage.View(s.folder).Visit(ctx, func(name string, value []byte) error {
-		v, err := s.decode(value)
-		if err != nil {
-			return err
-		}
-		return visit(name, v)
-	})
-}
 
 // Role describes the role at folder+name, whose logins get t's policies and the extra ones.
 func (t *Token) Role(folder, name string, extra ...string) engine.Role {
@@ -74,3 +64,16 @@ func Bind(role *engine.Role, params map[string][]string, globs bool) {
 
 // isWildcard reports whether a glob matches every string.
 func isWildcard(pattern string) bool { return pattern != "" && strings.Trim(pattern, "*") == "" }
+
+// RenewByRole returns the grant of the named role as it is now, or refuses the renewal if the role was deleted.
+// An imported token has no Grant.Role, so methods take the name from the token's metadata then.
+func RenewByRole[T any](ctx context.Context, req *engine.Request, roles *collection.Stored[T], name string, token func(*T) *Token) (*engine.Grant, error) {
+	r, err := roles.Load(ctx, req, name)
+	if err != nil {
+		return nil, err
+	}
+	if r == nil {
+		return nil, engine.Invalidf("cannot renew the token because role %q no longer exists", name)
+	}
+	return token(r).Grant(), nil
+}

@@ -86,3 +86,11 @@ func (rt *Route) Answer(op Operation) (any, bool) {
 	a, ok := rt.Answers[op]
 	return a, ok
 }
+
+// Warn is an answer of warnings alone; nil if there are none.
+func Warn(warnings []string) *Response {
+	if len(warnings) == 0 {
+		return nil
+	}
+	return &Response{Warnings: warnings}
+}

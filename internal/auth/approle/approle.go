@@ -16,8 +16,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -26,7 +26,7 @@ import (
 type Method struct {
 	mount   engine.Mount
 	key     hashKey
-	roles   *auth.Stored[role]
+	roles   *collection.Stored[role]
 	secrets *secretIDs
 
 	unfolded atomic.Pointer[map[string][]string] // see unfoldedRoles
@@ -36,7 +36,7 @@ type Method struct {
 func Factory(env engine.Env) (engine.Engine, error) {
 	m := &Method{
 		mount: env.Mount, key: hashKey{storage.NewCache[[]byte](1)},
-		roles: auth.NewStored(roleFolder, "role_name", auth.FromJSON[role]("approle role")),
+		roles: collection.New(roleFolder, "role_name", collection.FromJSON[role]("approle role")),
 	}
 	m.secrets = &secretIDs{m.mount, m.key, m.roles}
 	return m, nil
@@ -45,7 +45,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
 	routes := []engine.Route{
-		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "role/{role_name}", Help: "Manage a role, which defines who can log in and what token they get.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},

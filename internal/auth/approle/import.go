@@ -108,7 +108,7 @@ func (m *Method) importSecretIDs(ctx context.Context, from mountimport.Source, i
 		}
 
 		next := *r
-		next.OldKey = auth.Secret(hmacKey)
+		next.OldKey = engine.Secret(hmacKey)
 		return m.roles.Put(req, name, &next)
 	})
 	if err != nil {

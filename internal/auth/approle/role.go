@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 )
 
@@ -30,7 +31,7 @@ type role struct {
 	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility. It has no effect, because there is no replication. It can be set only when the role is created."`
 	Token           auth.Token `json:"token" old:"policies,period"`
 	// OldKey is that of the hashes by which the server that the role was imported from knew its secret ids.
-	OldKey auth.Secret `json:"old_key,omitempty" param:"-"`
+	OldKey engine.Secret `json:"old_key,omitempty" param:"-"`
 }
 
 // roleInfo names a role's answer in the OpenAPI document.
@@ -41,7 +42,7 @@ func nameField() engine.Field {
 }
 
 // needRole returns the role in the path, which must not be changed; that there is none is an error.
-func needRole(ctx context.Context, req *engine.Request, roles *auth.Stored[role]) (*role, error) {
+func needRole(ctx context.Context, req *engine.Request, roles *collection.Stored[role]) (*role, error) {
 	name := req.Data.String("role_name")
 	r, err := roles.Load(ctx, req, name)
 	if err == nil && r == nil {
@@ -111,7 +112,7 @@ func (m *Method) saveRole(ctx context.Context, req *engine.Request, old, r *role
 	if limit := int64(m.mount.MaxTTL / time.Second); limit > 0 && r.SecretIDTTL > limit {
 		warnings = append(warnings, fmt.Sprintf("secret_id_ttl exceeds the mount's maximum of %v, so secret IDs expire after that maximum.", m.mount.MaxTTL))
 	}
-	return auth.Warn(warnings), m.roles.Put(req, name, r)
+	return engine.Warn(warnings), m.roles.Put(req, name, r)
 }
 
 // update takes over what the caller gave, and checks the whole.

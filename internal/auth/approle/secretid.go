@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -52,7 +53,7 @@ func dueSecretID(uid, hash string) string     { return dueSecret + uid + "/" + h
 type secretIDs struct {
 	mount engine.Mount
 	key   hashKey
-	roles *auth.Stored[role]
+	roles *collection.Stored[role]
 }
 
 // wanted is what the caller wants of a new secret id.
@@ -77,7 +78,7 @@ func (ids *secretIDs) routes() []engine.Route {
 		return r
 	}
 	return []engine.Route{
-		{Path: "role/{role_name}/secret-id", Help: "Generate a secret ID, or list the accessors of the role's secret IDs.", Fields: append(params, auth.ListFields()...),
+		{Path: "role/{role_name}/secret-id", Help: "Generate a secret ID, or list the accessors of the role's secret IDs.", Fields: append(params, collection.ListFields()...),
 			Answers: engine.Answers{engine.Update: secretMade{}, engine.List: engine.Keys{}}, Write: ids.generate, List: ids.listAccessors},
 		{Path: "role/{role_name}/custom-secret-id", Help: "Add a custom secret ID to the role. The caller chooses the value of the secret ID.", Fields: append(params[:len(params):len(params)], secret),
 			Answers: engine.Answers{engine.Update: secretMade{}}, Write: ids.custom},
@@ -231,7 +232,7 @@ func (ids *secretIDs) listAccessors(ctx context.Context, req *engine.Request) (*
 	if err != nil {
 		return nil, err
 	}
-	return auth.List(ctx, req, accessorKey(r.UID, ""))
+	return collection.List(ctx, req, accessorKey(r.UID, ""))
 }
 
 // found is a secret id and where it is.

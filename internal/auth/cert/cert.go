@@ -10,8 +10,8 @@ package cert
 import (
 	"context"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -22,7 +22,7 @@ const configKey = "config"
 type Method struct {
 	mount   engine.Mount
 	configs *storage.Cache[*config]
-	roles   *auth.Stored[role]
+	roles   *collection.Stored[role]
 	crls    *storage.Cache[*crl]
 	ocsp    *ocspChecker
 }
@@ -30,7 +30,7 @@ type Method struct {
 // Factory makes the method for a mount.
 func Factory(env engine.Env) (engine.Engine, error) {
 	return &Method{
-		mount: env.Mount, configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", decodeRole), crls: storage.NewCache[*crl](16), ocsp: newOCSPChecker(),
+		mount: env.Mount, configs: storage.NewCache[*config](1), roles: collection.New(roleFolder, "name", decodeRole), crls: storage.NewCache[*crl](16), ocsp: newOCSPChecker(),
 	}, nil
 }
 
@@ -38,7 +38,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
 		{Path: "config", Help: "Configure the certificate auth method.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
-		{Path: "certs", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "certs", Help: "List the roles.", List: m.roles.List, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "certs/{name}", Help: "Manage a role. A role defines which certificates can log in, and the settings of the resulting token.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
@@ -46,7 +46,7 @@ func (m *Method) Routes() []engine.Route {
 			Exists:  m.roles.Exists, VaultCreatesWith: engine.Update,
 			Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},
-		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "crls/{name}", Help: "Manage a CRL. A client cannot log in if the CRL lists the serial number of the client's certificate.",
 			Answers: engine.Answers{engine.Read: crlInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
@@ -83,7 +83,7 @@ type configInfo config
 
 // loadConfig returns a configuration that must not be changed.
 func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
-	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, auth.FromJSON[config]("cert config"))
+	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, collection.FromJSON[config]("cert config"))
 	if err == nil && c == nil {
 		c = &config{}
 	}

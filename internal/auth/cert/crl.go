@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/usertext"
 )
@@ -52,7 +52,7 @@ func parseCRL(text string) (*crl, error) {
 }
 
 func (m *Method) listCRLs(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	return auth.List(ctx, req, crlFolder)
+	return collection.List(ctx, req, crlFolder)
 }
 
 func (m *Method) loadCRL(ctx context.Context, req *engine.Request, name string) (*crl, error) {

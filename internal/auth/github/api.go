@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
@@ -36,7 +35,7 @@ var (
 type apiClient struct {
 	http  *http.Client
 	base  string // ends with a slash
-	token auth.Secret
+	token engine.Secret
 }
 
 // owner is a user or an organization.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -33,7 +34,7 @@ func (c *config) apiURL() string { return cmp.Or(c.BaseURL, publicAPI) }
 
 // loadConfig returns nil if there is no configuration. Callers must not modify the result.
 func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
-	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, auth.FromJSON[config]("github config"))
+	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, collection.FromJSON[config]("github config"))
 	return c, err
 }
 
@@ -84,7 +85,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	if err := ensureProofKey(ctx, req); err != nil {
 		return nil, err
 	}
-	return auth.Warn(c.warnings(req.Mount, old)), storage.PutJSON(req.Storage, configKey, &c)
+	return engine.Warn(c.warnings(req.Mount, old)), storage.PutJSON(req.Storage, configKey, &c)
 }
 
 // normalize validates and normalizes the configuration.

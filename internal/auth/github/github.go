@@ -10,9 +10,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/base/egress"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -24,11 +24,11 @@ const maxInFlight = 32
 type Method struct {
 	configs      *storage.Cache[*config]
 	teams, users mappings
-	accounts     *auth.Stored[account]
+	accounts     *collection.Stored[account]
 	client       *http.Client
 	slots        chan struct{} // of capacity maxInFlight
 	timeout      time.Duration // for all GitHub calls of one request
-	lookupToken  auth.Secret   // raises the rate limit for looking up an organization at api.github.com
+	lookupToken  engine.Secret // raises the rate limit for looking up an organization at api.github.com
 }
 
 // Factory creates the method for a mount.
@@ -37,10 +37,10 @@ func Factory(engine.Env) (engine.Engine, error) {
 		configs:     storage.NewCache[*config](1),
 		teams:       newMappings("team"),
 		users:       newMappings("user"),
-		accounts:    auth.NewStored(accountPrefix, "login", auth.FromJSON[account]("github account")),
+		accounts:    collection.New(accountPrefix, "login", collection.FromJSON[account]("github account")),
 		slots:       make(chan struct{}, maxInFlight),
 		timeout:     30 * time.Second,
-		lookupToken: auth.Secret(os.Getenv("VAULT_AUTH_CONFIG_GITHUB_TOKEN")),
+		lookupToken: engine.Secret(os.Getenv("VAULT_AUTH_CONFIG_GITHUB_TOKEN")),
 		client: &http.Client{
 			Transport: &http.Transport{
 				DialContext:            egress.Dial,
@@ -81,7 +81,7 @@ func (m *Method) Routes() []engine.Route {
 		{
 			Path:    "accounts",
 			Help:    "List the GitHub user names that have logged in.",
-			Fields:  auth.ListFields(),
+			Fields:  collection.ListFields(),
 			Answers: engine.Answers{engine.List: engine.Keys{}},
 			List:    m.accounts.List,
 		},

@@ -13,7 +13,7 @@ import (
 const maxToken = 4096 // bytes
 
 // parseToken trims a GitHub token, and checks that it is safe in a header.
-func parseToken(text string) (auth.Secret, error) {
+func parseToken(text string) (engine.Secret, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
 		return "", engine.Invalidf("missing token: give a GitHub personal access token with the scope read:org")
@@ -21,7 +21,7 @@ func parseToken(text string) (auth.Secret, error) {
 	if len(text) > maxToken || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", engine.BadLogin("the token is malformed: provide only the GitHub token, on one line")
 	}
-	return auth.Secret(text), nil
+	return engine.Secret(text), nil
 }
 
 func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 )
 
 const (
@@ -39,12 +40,12 @@ func (m *mapping) policies() []string {
 // mappings serves map/teams or map/users.
 type mappings struct {
 	kind   string // "team" or "user"
-	stored *auth.Stored[mapping]
+	stored *collection.Stored[mapping]
 }
 
 func newMappings(kind string) mappings {
 	s := mappings{kind: kind}
-	s.stored = auth.NewStored(s.prefix(), "key", auth.FromJSON[mapping]("github "+kind))
+	s.stored = collection.New(s.prefix(), "key", collection.FromJSON[mapping]("github "+kind))
 	return s
 }
 
@@ -56,7 +57,7 @@ func (s mappings) routes(keyHelp string) []engine.Route {
 		{
 			Path:    s.path(),
 			Help:    "List the " + s.kind + "s that have policies.",
-			Fields:  auth.ListFields(),
+			Fields:  collection.ListFields(),
 			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Read: mappingKeys{}},
 			List:    s.stored.List,
 			Read:    s.readKeys,

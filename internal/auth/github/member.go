@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
@@ -26,7 +25,7 @@ var errNotMember = engine.Invalidf("the user is not part of the required organiz
 	"or the GitHub token has no access to that organization")
 
 // verify asks GitHub who owns token, and rejects anyone outside the organization. A retried request reuses the result.
-func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {
+func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token engine.Secret) (*member, error) {
 	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.apiURL()), func() (*member, error) {
 		ctx, cancel := context.WithTimeout(ctx, m.timeout)
 		defer cancel()

@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"fmt"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
@@ -44,7 +43,7 @@ func proofCipher(ctx context.Context, req *engine.Request) (cipher.AEAD, error) 
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-func encryptProof(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (string, error) {
+func encryptProof(ctx context.Context, req *engine.Request, c *config, token engine.Secret) (string, error) {
 	aead, err := proofCipher(ctx, req)
 	if err != nil {
 		return "", err
@@ -52,7 +51,7 @@ func encryptProof(ctx context.Context, req *engine.Request, c *config, token aut
 	return base64.StdEncoding.EncodeToString(aead.Seal(nil, nil, []byte(token), []byte(c.apiURL()))), nil
 }
 
-func decryptProof(ctx context.Context, req *engine.Request, c *config, proof string) (auth.Secret, error) {
+func decryptProof(ctx context.Context, req *engine.Request, c *config, proof string) (engine.Secret, error) {
 	aead, err := proofCipher(ctx, req)
 	if err != nil {
 		return "", err
@@ -66,7 +65,7 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 	if err != nil {
 		return "", errUnusableProof()
 	}
-	return auth.Secret(token), nil
+	return engine.Secret(token), nil
 }
 
 func errUnusableProof() error {

@@ -16,7 +16,6 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -33,16 +32,16 @@ type jwks struct {
 
 // config says who signs tokens, as it is stored.
 type config struct {
-	DiscoveryURL string      `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without the /.well-known/openid-configuration suffix."`
-	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider's TLS certificate, in PEM. The default is the system's CAs."`
-	ClientID     string      `json:"oidc_client_id,omitempty" help:"Client ID that the provider gave you."`
-	ClientSecret auth.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"Client secret that the provider gave you."`
-	JWKS         []jwks      `json:"jwks,omitempty" param:"-"`  // of jwks_url, or of jwks_pairs
-	Pairs        bool        `json:"pairs,omitempty" param:"-"` // they were given as jwks_pairs
-	PublicKeys   []string    `json:"jwt_validation_pubkeys,omitempty" help:"The issuer's public keys, in PEM."`
-	Issuer       string      `json:"bound_issuer,omitempty" help:"Required value of a token's iss claim."`
-	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Allowed signature algorithms. By default, JWT roles allow all supported algorithms, and OIDC roles allow only RS256."`
-	DefaultRole  string      `json:"default_role,omitempty" param:",lower" help:"Role for logins that do not name one."`
+	DiscoveryURL string        `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without the /.well-known/openid-configuration suffix."`
+	DiscoveryCA  string        `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider's TLS certificate, in PEM. The default is the system's CAs."`
+	ClientID     string        `json:"oidc_client_id,omitempty" help:"Client ID that the provider gave you."`
+	ClientSecret engine.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"Client secret that the provider gave you."`
+	JWKS         []jwks        `json:"jwks,omitempty" param:"-"`  // of jwks_url, or of jwks_pairs
+	Pairs        bool          `json:"pairs,omitempty" param:"-"` // they were given as jwks_pairs
+	PublicKeys   []string      `json:"jwt_validation_pubkeys,omitempty" help:"The issuer's public keys, in PEM."`
+	Issuer       string        `json:"bound_issuer,omitempty" help:"Required value of a token's iss claim."`
+	Algorithms   []string      `json:"jwt_supported_algs,omitempty" help:"Allowed signature algorithms. By default, JWT roles allow all supported algorithms, and OIDC roles allow only RS256."`
+	DefaultRole  string        `json:"default_role,omitempty" param:",lower" help:"Role for logins that do not name one."`
 
 	Published          published          `json:"-"` // JWKS as the API has it
 	Response           response           `json:"response,omitzero"`

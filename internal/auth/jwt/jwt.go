@@ -11,8 +11,8 @@ package jwt
 import (
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -22,7 +22,7 @@ type Method struct {
 	mount   engine.Mount
 	logger  hclog.Logger
 	configs *storage.Cache[*config]
-	roles   *auth.Stored[role]
+	roles   *collection.Stored[role]
 	remote  *remote // what providers have answered
 	flows   *flows  // OIDC logins under way
 }
@@ -30,7 +30,7 @@ type Method struct {
 // Factory makes the method for a mount.
 func Factory(env engine.Env) (engine.Engine, error) {
 	return &Method{
-		mount: env.Mount, logger: env.Logger, configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", auth.FromJSON[role]("jwt role")), remote: newRemote(), flows: newFlows(),
+		mount: env.Mount, logger: env.Logger, configs: storage.NewCache[*config](1), roles: collection.New(roleFolder, "name", collection.FromJSON[role]("jwt role")), remote: newRemote(), flows: newFlows(),
 	}, nil
 }
 
@@ -47,7 +47,7 @@ func (m *Method) Routes() []engine.Route {
 	}
 	return []engine.Route{
 		{Path: "config", Help: "Configure the token issuer and the source of its public keys." + engine.Replaces, Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
-		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "role/{name}", Help: "Manage a role. A role defines which JWTs are accepted for login, and configures the resulting token.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/kube"
@@ -24,14 +23,14 @@ const (
 
 // config is the method's configuration as it is stored.
 type config struct {
-	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
-	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the ca.crt of this server's pod or, if there is none, the system's CAs. For the pod's own API server, the pod's ca.crt is also trusted, unless disable_local_ca_jwt is set."`
-	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that this server uses to create TokenReviews. The default is the token of this server's pod. Without a pod token, the default is the JWT that the caller logs in with. If the token that you set has an expiry and belongs to the pod's service account, this server uses the pod's token instead."`
-	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks the signature."`
-	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
-	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server already checks the issuer."`
-	DisableLocal     bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
-	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"At each login, copy the service account's annotations vault.hashicorp.com/alias-metadata-KEY to the alias metadata. Logins fail unless the token that creates TokenReviews can also get service accounts."`
+	Host             string        `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
+	CACert           string        `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the ca.crt of this server's pod or, if there is none, the system's CAs. For the pod's own API server, the pod's ca.crt is also trusted, unless disable_local_ca_jwt is set."`
+	ReviewerJWT      engine.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that this server uses to create TokenReviews. The default is the token of this server's pod. Without a pod token, the default is the JWT that the caller logs in with. If the token that you set has an expiry and belongs to the pod's service account, this server uses the pod's token instead."`
+	PEMKeys          []string      `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks the signature."`
+	Issuer           string        `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
+	DisableIssuer    bool          `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server already checks the issuer."`
+	DisableLocal     bool          `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
+	AliasAnnotations bool          `json:"use_annotations_as_alias_metadata" help:"At each login, copy the service account's annotations vault.hashicorp.com/alias-metadata-KEY to the alias metadata. Logins fail unless the token that creates TokenReviews can also get service accounts."`
 	// Local is shown where it is set: clients that compare what they wrote know nothing of it.
 	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This avoids calls to a busy or distant API server, but a deleted service account can log in until its token expires."`
 
@@ -95,7 +94,7 @@ func (m *Method) writeConfig(_ context.Context, req *engine.Request) (*engine.Re
 	if expectsPodToken && !client.getsPodToken {
 		warnings = append(warnings, noPodTokenWarning)
 	}
-	return auth.Warn(warnings), nil
+	return engine.Warn(warnings), nil
 }
 
 func (c *config) validate() error {
@@ -113,7 +112,7 @@ func (c *config) validate() error {
 }
 
 // warnings are about what is taken, but will hardly be wanted. own is the pod's token.
-func (c *config) warnings(own auth.Secret) []string {
+func (c *config) warnings(own engine.Secret) []string {
 	var out []string
 	if strings.HasPrefix(c.Host, "http://") {
 		out = append(out, "kubernetes_host is not https: tokens cross the network in the clear.")

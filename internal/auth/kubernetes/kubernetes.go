@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -31,7 +31,7 @@ type Method struct {
 	timeout time.Duration // of one TokenReview
 
 	configs *storage.Cache[*config]
-	roles   *auth.Stored[role]
+	roles   *collection.Stored[role]
 	reviews singleflight.Group // of questions under way
 
 	mu        sync.Mutex
@@ -47,7 +47,7 @@ func Factory(env engine.Env) (engine.Engine, error) { return New(env, kube.InPod
 func New(env engine.Env, pod kube.Pod) *Method {
 	return &Method{
 		pod: pod, mount: env.Mount, tenant: env.Tenant, timeout: reviewTimeout,
-		configs: storage.NewCache[*config](1), roles: auth.NewStored(roleFolder, "name", auth.FromJSON[role]("kubernetes role")),
+		configs: storage.NewCache[*config](1), roles: collection.New(roleFolder, "name", collection.FromJSON[role]("kubernetes role")),
 	}
 }
 
@@ -59,7 +59,7 @@ func (m *Method) Routes() []engine.Route {
 			Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}},
 			Fields:  param.Fields[config](), Read: m.readConfig, Write: m.writeConfig,
 		},
-		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "role/{name}", Help: "Manage a role. A role defines which service accounts can log in, and the settings of the tokens that they receive.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},

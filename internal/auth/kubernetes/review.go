@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/usertext"
@@ -118,7 +117,7 @@ func (w whose) blame() engine.Kind {
 
 // reviewer selects the token that creates the TokenReview: the configured one, or else the pod's, or else the caller's.
 // The pod's token replaces a configured one of the same account that expires, because Kubernetes renews only the pod's.
-func (m *Method) reviewer(c *client, conf *config, jwt string) (auth.Secret, whose, error) {
+func (m *Method) reviewer(c *client, conf *config, jwt string) (engine.Secret, whose, error) {
 	own, err := m.ownToken(c)
 	switch {
 	case conf.ReviewerJWT != "" && !conf.prefersPodToken.Get(string(own), nil, func() bool { return outlives(own, conf.ReviewerJWT) }):
@@ -128,11 +127,11 @@ func (m *Method) reviewer(c *client, conf *config, jwt string) (auth.Secret, who
 	case err != nil:
 		return "", 0, err
 	}
-	return auth.Secret(jwt), callers, nil
+	return engine.Secret(jwt), callers, nil
 }
 
 // ownToken returns the pod's token, or "" if there is none or c must not send it.
-func (m *Method) ownToken(c *client) (auth.Secret, error) {
+func (m *Method) ownToken(c *client) (engine.Secret, error) {
 	if !c.getsPodToken {
 		return "", nil
 	}
@@ -140,13 +139,13 @@ func (m *Method) ownToken(c *client) (auth.Secret, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("kubernetes: read the pod's token: %w", err)
 	}
-	return auth.Secret(strings.TrimSpace(string(b))), nil
+	return engine.Secret(strings.TrimSpace(string(b))), nil
 }
 
 // outlives is whether other ends and own is of the same account of the same
 // cluster. Neither is verified: own is the server's, and other a part of its
 // configuration.
-func outlives(own, other auth.Secret) bool {
+func outlives(own, other engine.Secret) bool {
 	a, err := parseClaims(string(own))
 	if err != nil {
 		return false

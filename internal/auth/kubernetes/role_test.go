@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/engine/param"
 )
@@ -131,7 +131,7 @@ func FuzzRole(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := auth.FromJSON[role]("kubernetes role")(b)
+		again, err := collection.FromJSON[role]("kubernetes role")(b)
 		if err != nil {
 			t.Fatal(err)
 		}

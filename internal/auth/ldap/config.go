@@ -9,8 +9,9 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -38,17 +39,17 @@ type config struct {
 
 // people is how a user is found.
 type people struct {
-	BindDN   string      `json:"binddn" param:",trim" help:"DN of the account that searches for users and their groups."`
-	BindPass auth.Secret `json:"bindpass" param:",writeonly" help:"Password of the bind account. It is never returned."`
+	BindDN   string        `json:"binddn" param:",trim" help:"DN of the account that searches for users and their groups."`
+	BindPass engine.Secret `json:"bindpass" param:",writeonly" help:"Password of the bind account. It is never returned."`
 	// NextPass is what rotate-root is changing BindPass to: until that is over, either
 	// may be right.
-	NextPass       auth.Secret `json:"next_bindpass,omitempty" param:"-"`
-	UserDN         string      `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
-	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute that contains the login name, such as uid or sAMAccountName. The default is cn. Choose an attribute that users cannot change themselves."`
-	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user. It can use {{.UserAttr}} and {{.Username}}. The default is ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
-	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames to form the userPrincipalName."`
-	SAMAccountName bool        `json:"enable_samaccountname_login" help:"If upndomain is set, let users log in with their sAMAccountName as well as their userPrincipalName."`
-	DiscoverDN     bool        `json:"discoverdn" help:"Search for users with an anonymous bind."`
+	NextPass       engine.Secret `json:"next_bindpass,omitempty" param:"-"`
+	UserDN         string        `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
+	UserAttr       string        `json:"userattr" default:"cn" param:",trim" help:"Attribute that contains the login name, such as uid or sAMAccountName. The default is cn. Choose an attribute that users cannot change themselves."`
+	UserFilter     string        `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user. It can use {{.UserAttr}} and {{.Username}}. The default is ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
+	UPNDomain      string        `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames to form the userPrincipalName."`
+	SAMAccountName bool          `json:"enable_samaccountname_login" help:"If upndomain is set, let users log in with their sAMAccountName as well as their userPrincipalName."`
+	DiscoverDN     bool          `json:"discoverdn" help:"Search for users with an anonymous bind."`
 }
 
 // membership is how a user's groups are found.
@@ -97,7 +98,7 @@ func fresh() *config {
 
 // loadConfig returns a configuration that must not be changed; nil if there is none.
 func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
-	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, auth.FromJSON[config]("ldap config"))
+	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, collection.FromJSON[config]("ldap config"))
 	return c, err
 }
 
@@ -148,7 +149,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	if c.UserDN != "" {
 		warnings = append(warnings, m.tryOut(ctx, c)...)
 	}
-	return auth.Warn(warnings), nil
+	return engine.Warn(warnings), nil
 }
 
 // update takes over what the caller gave and checks the whole. Where a text may not

@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 )
 
 // directory is a connection to an LDAP server, for one login or one renewal.
@@ -78,9 +77,9 @@ func (d *directory) asNobody() error {
 
 // asBindDN logs in as binddn and returns the password that was right: while it is
 // being changed, either may be.
-func (d *directory) asBindDN() (auth.Secret, error) {
+func (d *directory) asBindDN() (engine.Secret, error) {
 	var failed error
-	for _, p := range []auth.Secret{d.config.NextPass, d.config.BindPass} {
+	for _, p := range []engine.Secret{d.config.NextPass, d.config.BindPass} {
 		if p == "" {
 			continue
 		}

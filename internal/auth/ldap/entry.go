@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 )
 
@@ -35,7 +36,7 @@ type entry struct {
 // folder serves the routes of groups/ or of users/.
 type folder struct {
 	m       *Method
-	entries *auth.Stored[entry]
+	entries *collection.Stored[entry]
 	prefix  string
 	param   string
 }

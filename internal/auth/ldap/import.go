@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/mountimport"
 )
 

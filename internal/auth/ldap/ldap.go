@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -27,8 +27,8 @@ type Method struct {
 	mount    engine.Mount
 	logger   hclog.Logger
 	configs  *storage.Cache[*config]
-	groups   *auth.Stored[entry]
-	users    *auth.Stored[entry]
+	groups   *collection.Stored[entry]
+	users    *collection.Stored[entry]
 	slots    chan struct{} // of capacity atOnce: full while nobody else may ask
 	rotating sync.Mutex    // held while the password of binddn changes
 }
@@ -37,8 +37,8 @@ type Method struct {
 func Factory(env engine.Env) (engine.Engine, error) {
 	return &Method{
 		mount: env.Mount, logger: env.Logger, configs: storage.NewCache[*config](1), slots: make(chan struct{}, atOnce),
-		groups: auth.NewStored(groupFolder, "name", auth.FromJSON[entry]("ldap group")),
-		users:  auth.NewStored(userFolder, "username", auth.FromJSON[entry]("ldap user")),
+		groups: collection.New(groupFolder, "name", collection.FromJSON[entry]("ldap group")),
+		users:  collection.New(userFolder, "username", collection.FromJSON[entry]("ldap user")),
 	}, nil
 }
 
@@ -56,13 +56,13 @@ func (m *Method) Routes() []engine.Route {
 	return []engine.Route{
 		{Path: "config", Help: "Configure how to connect to the directory and how to search for users and groups.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		rotate, alias,
-		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "groups/{name...}", Help: "Manage the policies of an LDAP group.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the LDAP group. The groupattr setting selects the attribute that contains this name."}, policies},
 			Exists: groups.exists, VaultCreatesWith: engine.Update, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
-		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "users/{username...}", Help: "Assign policies and groups to a user. The user's groups in the directory still apply.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups of the user, in addition to those in the directory."}},

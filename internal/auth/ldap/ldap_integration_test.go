@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
@@ -300,7 +299,7 @@ func TestLessonNoPasswordIsToldOrLogged(t *testing.T) {
 		hear(f.Do(engine.Update, "login/ada", object{"password": wrong}))
 	}
 	c := fresh()
-	c.BindPass, c.NextPass, c.ClientKey = auth.Secret(wrong), auth.Secret(wrong), auth.Secret(wrong)
+	c.BindPass, c.NextPass, c.ClientKey = engine.Secret(wrong), engine.Secret(wrong), engine.Secret(wrong)
 	told = append(told, fmt.Sprintf("%v %+v %#v", c, c, *c), f.log.String())
 	for _, text := range told {
 		if strings.Contains(text, right) || strings.Contains(text, wrong) {

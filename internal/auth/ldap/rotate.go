@@ -6,9 +6,8 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/password"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -60,7 +59,7 @@ func (m *Method) rotateRoot(ctx context.Context, req *engine.Request) (*engine.R
 
 // settle stores which password of c is right. The directory's word counts for more than
 // what somebody has written meanwhile, unless that is another account.
-func (m *Method) settle(ctx context.Context, committer engine.Committer, c *config, right auth.Secret) error {
+func (m *Method) settle(ctx context.Context, committer engine.Committer, c *config, right engine.Secret) error {
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		stored, err := m.loadConfig(ctx, req)
 		if err != nil || stored == nil || stored.BindDN != c.BindDN || stored.URL != c.URL {
@@ -77,18 +76,18 @@ func (m *Method) settle(ctx context.Context, committer engine.Committer, c *conf
 	})
 }
 
-func generate() (auth.Secret, error) {
+func generate() (engine.Secret, error) {
 	p, err := password.Parse(policy)
 	if err != nil {
 		return "", err
 	}
 	text, err := p.Generate()
-	return auth.Secret(text), err
+	return engine.Secret(text), err
 }
 
 // change has the directory take NextPass, and returns the password that is right
 // then; "": that is not known.
-func (c *config) change(ctx context.Context) (auth.Secret, error) {
+func (c *config) change(ctx context.Context) (engine.Secret, error) {
 	d, err := c.connect(ctx)
 	if err != nil {
 		return "", err

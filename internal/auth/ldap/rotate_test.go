@@ -6,7 +6,6 @@ import (
 	"context"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
@@ -27,7 +26,7 @@ func TestRotateRoot(t *testing.T) {
 		}
 		return c
 	}
-	works := func(password auth.Secret) bool { return f.dir.Login(ldaptest.Reader, string(password)) == nil }
+	works := func(password engine.Secret) bool { return f.dir.Login(ldaptest.Reader, string(password)) == nil }
 	for _, path := range []string{"config/rotate-root", "rotate-root"} {
 		old := stored().BindPass
 		f.must(engine.Update, path, nil)

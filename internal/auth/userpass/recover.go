@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
@@ -24,7 +23,7 @@ func (m *Method) recoverUser(ctx context.Context, req *engine.Request, from engi
 	if live != nil {
 		u.Hash = live.Hash
 	} else {
-		unknownPassword := &password{Text: auth.Secret(rand.Text())}
+		unknownPassword := &password{Text: engine.Secret(rand.Text())}
 		if _, err := m.setPassword(ctx, &u, unknownPassword); err != nil {
 			return engine.Recovered{}, err
 		}

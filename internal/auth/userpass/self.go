@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
@@ -93,7 +92,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 	}
 
 	changed := *u // the loaded record is shared
-	if _, err := m.setPassword(ctx, &changed, &password{Text: auth.Secret(next)}); err != nil {
+	if _, err := m.setPassword(ctx, &changed, &password{Text: engine.Secret(next)}); err != nil {
 		return nil, err
 	}
 	return nil, m.users.Put(req, callerName(req), &changed)

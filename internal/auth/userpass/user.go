@@ -25,14 +25,14 @@ const (
 
 // user is a user as it is stored.
 type user struct {
-	Hash  auth.Secret `json:"hash" param:"-"` // bcrypt, of the password
-	Token auth.Token  `json:"token" old:"policies,ttl,max_ttl,bound_cidrs"`
+	Hash  engine.Secret `json:"hash" param:"-"` // bcrypt, of the password
+	Token auth.Token    `json:"token" old:"policies,ttl,max_ttl,bound_cidrs"`
 }
 
 // password is what sets a user's password: one of the two.
 type password struct {
-	Text auth.Secret `param:"password" help:"The password, of at most 72 bytes."`
-	Hash auth.Secret `param:"password_hash" help:"A bcrypt hash to set instead of the password. Use cost 10, as this server does."`
+	Text engine.Secret `param:"password" help:"The password, of at most 72 bytes."`
+	Hash engine.Secret `param:"password_hash" help:"A bcrypt hash to set instead of the password. Use cost 10, as this server does."`
 }
 
 func (p password) given() bool { return p != password{} }
@@ -126,7 +126,7 @@ func (m *Method) setPassword(ctx context.Context, u *user, p *password) (warning
 	if err != nil {
 		return nil, fmt.Errorf("userpass: hash a password: %w", err)
 	}
-	u.Hash = auth.Secret(hash)
+	u.Hash = engine.Secret(hash)
 	return nil, nil
 }
 

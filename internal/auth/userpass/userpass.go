@@ -14,13 +14,14 @@ import (
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 )
 
 // Method is one mounted userpass auth method.
 type Method struct {
 	mount engine.Mount
-	users *auth.Stored[user]
+	users *collection.Stored[user]
 	// compare tells whether a hash is of a password; tests count its calls.
 	compare func(hash, password []byte) error
 	// slots bounds how many passwords are compared at once: each takes 50 ms of a
@@ -34,7 +35,7 @@ func Factory(env engine.Env) (engine.Engine, error) { return New(env), nil }
 // New makes the method for a mount.
 func New(env engine.Env) *Method {
 	return &Method{
-		mount: env.Mount, users: auth.NewStored(userFolder, "username", auth.FromJSON[user]("userpass user")), compare: bcrypt.CompareHashAndPassword,
+		mount: env.Mount, users: collection.New(userFolder, "username", collection.FromJSON[user]("userpass user")), compare: bcrypt.CompareHashAndPassword,
 		slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
@@ -43,7 +44,7 @@ func New(env engine.Env) *Method {
 func (m *Method) Routes() []engine.Route {
 	name := []engine.Field{{Name: "username", Type: engine.Name, Help: "Name of the user."}}
 	return append([]engine.Route{
-		{Path: "users", Help: "List the users.", List: m.users.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
+		{Path: "users", Help: "List the users.", List: m.users.List, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "users/{username}", Help: "Manage a user, including the password and the token settings.",
 			Answers: engine.Answers{engine.Read: param.Answer[auth.Shows]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},

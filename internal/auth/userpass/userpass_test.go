@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -241,7 +240,7 @@ func TestLessonPasswordsAreNotShown(t *testing.T) {
 	if text := fmt.Sprint(f.must(engine.Read, "users/ada", nil)); strings.Contains(text, "$2a$") || strings.Contains(text, "password") {
 		t.Error(text)
 	}
-	if text := fmt.Sprintf("%v %+v %s %q", &user{Hash: "hash-of-it"}, user{Hash: "hash-of-it"}, auth.Secret("hash-of-it"), auth.Secret("hash-of-it")); strings.Contains(text, "hash-of-it") {
+	if text := fmt.Sprintf("%v %+v %s %q", &user{Hash: "hash-of-it"}, user{Hash: "hash-of-it"}, engine.Secret("hash-of-it"), engine.Secret("hash-of-it")); strings.Contains(text, "hash-of-it") {
 		t.Error(text)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -23,7 +22,7 @@ import (
 // endpoint is a configuration with the pod's defaults filled in.
 type endpoint struct {
 	url, ca string
-	jwt     auth.Secret // "": the pod's token
+	jwt     engine.Secret // "": the pod's token
 }
 
 // clusterID identifies a cluster. The address is not enough, because pods see the same one in most clusters.

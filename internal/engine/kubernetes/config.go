@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/kube"
@@ -17,10 +16,10 @@ var errTenant = engine.Invalidf("only the root namespace can let this engine use
 	"set service_account_jwt, or write the config with a token of the root namespace")
 
 type config struct {
-	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
-	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the default is the system's CAs."`
-	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the cluster that this server runs in, the default is the token of this server's pod."`
-	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
+	Host         string        `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
+	CACert       string        `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the default is the system's CAs."`
+	JWT          engine.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the cluster that this server runs in, the default is the token of this server's pod."`
+	DisableLocal bool          `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
 
 	// ByTenant withholds the pod's token, even if a restore makes Host the pod's API server.
 	ByTenant bool `json:"by_tenant,omitempty" param:"-"`
@@ -86,7 +85,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if strings.HasPrefix(host, "http://") {
 		warnings = append(warnings, "kubernetes_host does not use https, so tokens are sent unencrypted.")
 	}
-	return auth.Warn(warnings), storage.PutJSON(req.Storage, configKey, &c)
+	return engine.Warn(warnings), storage.PutJSON(req.Storage, configKey, &c)
 }
 
 func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, error) {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/kube"
 )
@@ -25,7 +25,7 @@ const operationTimeout = 30 * time.Second
 type backend struct {
 	id      string // unique per instance, even for the same mount
 	pod     kube.Pod
-	roles   *auth.Stored[role]
+	roles   *collection.Stored[role]
 	timeout time.Duration
 	now     func() time.Time
 
@@ -41,7 +41,7 @@ func newBackend(pod kube.Pod) *backend {
 	return &backend{
 		id:       uuid.NewString(),
 		pod:      pod,
-		roles:    auth.NewStored(rolePrefix, "name", auth.FromJSON[role]("kubernetes role")),
+		roles:    collection.New(rolePrefix, "name", collection.FromJSON[role]("kubernetes role")),
 		timeout:  operationTimeout,
 		now:      time.Now,
 		inFlight: map[string]time.Time{},
@@ -74,7 +74,7 @@ func (b *backend) Routes() []engine.Route {
 		{
 			Path:    "roles",
 			Help:    "List the roles.",
-			Fields:  auth.ListFields(),
+			Fields:  collection.ListFields(),
 			Answers: engine.Answers{engine.List: engine.Keys{}},
 			List:    b.roles.List,
 		},

@@ -8,9 +8,8 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/engine/password"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
@@ -33,16 +32,16 @@ rule "charset" { charset = "ABCDEFGHIJKLMNOPQRSTUVWXYZ" min-chars = 1 }`
 
 type config struct {
 	ldapconn.Server
-	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. If upndomain is set, give the account's login name instead."`
-	BindPass       auth.Secret `json:"bindpass" param:",writeonly" help:"Password of binddn. It is never returned."`
-	UPNDomain      string      `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
-	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN under which to search for a role's user, if the role does not set dn."`
-	UserAttr       string      `json:"userattr" param:",trim" help:"LDAP attribute that is compared with a role's username to find the user's entry. The default is cn, or userPrincipalName if schema is ad."`
-	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory. It selects the default of userattr."`
-	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Type of credential. The only supported type is \"password\"."`
-	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. By default, a password has 64 letters and digits. Setting it removes length."`
-	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
-	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
+	BindDN         string        `json:"binddn" param:",trim" help:"DN of the account that changes passwords. If upndomain is set, give the account's login name instead."`
+	BindPass       engine.Secret `json:"bindpass" param:",writeonly" help:"Password of binddn. It is never returned."`
+	UPNDomain      string        `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
+	UserDN         string        `json:"userdn,omitempty" param:",trim" help:"Base DN under which to search for a role's user, if the role does not set dn."`
+	UserAttr       string        `json:"userattr" param:",trim" help:"LDAP attribute that is compared with a role's username to find the user's entry. The default is cn, or userPrincipalName if schema is ad."`
+	Schema         string        `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory. It selects the default of userattr."`
+	CredentialType string        `json:"credential_type" default:"password" enum:"password" help:"Type of credential. The only supported type is \"password\"."`
+	PasswordPolicy string        `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. By default, a password has 64 letters and digits. Setting it removes length."`
+	Length         int64         `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
+	SkipImport     bool          `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
 
 	// ExplicitUserAttr keeps UserAttr when the schema changes, even if it equals the old schema's default.
 	ExplicitUserAttr bool `json:"explicit_userattr,omitempty" param:"-"`
@@ -159,7 +158,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if err != nil {
 		return nil, err
 	}
-	return auth.Warn(warnings), nil
+	return engine.Warn(warnings), nil
 }
 
 func (b *backend) deleteConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -262,10 +261,10 @@ func (c *config) defaultPolicy() (*password.Policy, error) {
 	return password.Parse(fmt.Sprintf(defaultPolicy, cmp.Or(c.Length, defaultLength)))
 }
 
-func (c *config) generatePassword(ctx context.Context, req *engine.Request) (auth.Secret, error) {
+func (c *config) generatePassword(ctx context.Context, req *engine.Request) (engine.Secret, error) {
 	if c.PasswordPolicy != "" {
 		generated, err := req.Passwords.Generate(ctx, c.PasswordPolicy)
-		return auth.Secret(generated), err
+		return engine.Secret(generated), err
 	}
 
 	policy, err := c.defaultPolicy()
@@ -273,5 +272,5 @@ func (c *config) generatePassword(ctx context.Context, req *engine.Request) (aut
 		return "", err
 	}
 	generated, err := policy.Generate()
-	return auth.Secret(generated), err
+	return engine.Secret(generated), err
 }

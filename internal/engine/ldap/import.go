@@ -9,9 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
 )
@@ -124,8 +123,8 @@ type vaultRole struct {
 
 	DN           string        `json:"dn"`
 	Username     string        `json:"username"`
-	Password     auth.Secret   `json:"password"`
-	LastPassword auth.Secret   `json:"last_password"`
+	Password     engine.Secret `json:"password"`
+	LastPassword engine.Secret `json:"last_password"`
 	Last         time.Time     `json:"last_vault_rotation"`
 	Next         time.Time     `json:"next_vault_rotation"`
 	Period       time.Duration `json:"rotation_period"`
@@ -209,10 +208,10 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into mount
 type vaultPending struct {
 	created int64
 
-	Role     string      `json:"role_name"`
-	Username string      `json:"username"`
-	Password auth.Secret `json:"new_password"`
-	Last     time.Time   `json:"last_vault_rotation"`
+	Role     string        `json:"role_name"`
+	Username string        `json:"username"`
+	Password engine.Secret `json:"new_password"`
+	Last     time.Time     `json:"last_vault_rotation"`
 }
 
 // importPending resumes the latest unfinished rotation of each role.

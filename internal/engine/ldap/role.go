@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -27,10 +26,10 @@ type role struct {
 	Period   int64  `json:"period"`          // seconds
 	Skipped  bool   `json:"skipped,omitempty"`
 
-	Password     auth.Secret `json:"password,omitempty"`
-	LastPassword auth.Secret `json:"last_password,omitempty"`
-	Pending      auth.Secret `json:"pending,omitempty"` // the directory may already have it
-	Probed       bool        `json:"probed,omitempty"`  // a bind with Pending has failed
+	Password     engine.Secret `json:"password,omitempty"`
+	LastPassword engine.Secret `json:"last_password,omitempty"`
+	Pending      engine.Secret `json:"pending,omitempty"` // the directory may already have it
+	Probed       bool          `json:"probed,omitempty"`  // a bind with Pending has failed
 	// Watch checks Password while a timed-out attempt may still apply.
 	Watch rotation.Watch `json:"watch,omitzero"`
 
@@ -316,7 +315,7 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	}
 
 	if lookupErr != nil {
-		return auth.Warn([]string{"The role was saved, but its LDAP entry could not be looked up: " + lookupErr.Error()}), nil
+		return engine.Warn([]string{"The role was saved, but its LDAP entry could not be looked up: " + lookupErr.Error()}), nil
 	}
 	return nil, nil
 }

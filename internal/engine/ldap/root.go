@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -16,9 +15,9 @@ const rootRefusals = 5
 
 // rootRotation is a change of the bind account's password that is in flight.
 type rootRotation struct {
-	Pending auth.Secret `json:"pending"` // the directory may already have it
-	Next    int64       `json:"next"`    // the time of its queue item, in Unix seconds
-	Tries   int         `json:"tries,omitempty"`
+	Pending engine.Secret `json:"pending"` // the directory may already have it
+	Next    int64         `json:"next"`    // the time of its queue item, in Unix seconds
+	Tries   int           `json:"tries,omitempty"`
 }
 
 // queueRoot moves the rotation's queue item to the time at.
@@ -105,9 +104,9 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 // rootAttempt is one attempt to change the bind account's password.
 type rootAttempt struct {
 	rotation.Attempt
-	pending auth.Secret // the password that it tried to set
-	resumed bool        // an earlier attempt may have set pending
-	discard bool        // the directory refuses pending, and does not have it
+	pending engine.Secret // the password that it tried to set
+	resumed bool          // an earlier attempt may have set pending
+	discard bool          // the directory refuses pending, and does not have it
 }
 
 // fail discards the pending password or queues a retry, unless err is a storage error. It returns the error to report.
@@ -193,7 +192,7 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 }
 
 // confirmRoot stores the password with which a bind has just succeeded.
-func confirmRoot(ctx context.Context, committer engine.Committer, password auth.Secret, resumed bool) error {
+func confirmRoot(ctx context.Context, committer engine.Committer, password engine.Secret, resumed bool) error {
 	err := editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if c.Root.Pending == password {
 			c.BindPass = password

@@ -7,9 +7,8 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -56,12 +55,12 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 }
 
 type attempt struct {
-	role        *role       // as it was before; Next is 0 for a role that is being created
-	dn          string      // the DN of the role's entry
-	pending     auth.Secret // the stored password to set; "" until prepare succeeds
-	resumed     bool        // an earlier attempt may have set pending
-	probeFailed bool        // a bind with pending has failed
-	discard     bool        // the directory refuses pending, and does not have it
+	role        *role         // as it was before; Next is 0 for a role that is being created
+	dn          string        // the DN of the role's entry
+	pending     engine.Secret // the stored password to set; "" until prepare succeeds
+	resumed     bool          // an earlier attempt may have set pending
+	probeFailed bool          // a bind with pending has failed
+	discard     bool          // the directory refuses pending, and does not have it
 }
 
 // rotate changes the password of a role, whose lock is held. A new role is stored together with its first password.

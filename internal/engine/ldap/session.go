@@ -12,9 +12,8 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/strongroom/strongroom/internal/auth"
-	"github.com/strongroom/strongroom/internal/auth/ldapconn"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/ldapconn"
 )
 
 const (
@@ -140,7 +139,7 @@ func recordBindResult(ctx context.Context, committer engine.Committer, c *config
 }
 
 // tryBind reports whether the directory accepts the password. An error means that the result is unknown.
-func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
+func (s *session) tryBind(name string, password engine.Secret) (bool, error) {
 	if name == "" || password == "" { // an anonymous bind succeeds, and proves nothing
 		return false, nil
 	}
@@ -156,7 +155,7 @@ func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
 }
 
 // setPassword changes the password of an entry. old is empty unless the entry is the bind account.
-func (s *session) setPassword(dn string, old, password auth.Secret) error {
+func (s *session) setPassword(dn string, old, password engine.Secret) error {
 	modify := ldap.NewModifyRequest(dn, nil)
 	if s.config.Schema == schemaAD {
 		modify.Replace("unicodePwd", []string{unicodePwd(password)})
@@ -174,7 +173,7 @@ func (s *session) setPassword(dn string, old, password auth.Secret) error {
 }
 
 // unicodePwd encodes a password for Active Directory: quoted, in UTF-16LE.
-func unicodePwd(password auth.Secret) string {
+func unicodePwd(password engine.Secret) string {
 	var out []byte
 	for _, unit := range utf16.Encode([]rune(`"` + string(password) + `"`)) {
 		out = binary.LittleEndian.AppendUint16(out, unit)
@@ -195,7 +194,7 @@ func hadNoEffect(err error) bool {
 }
 
 // describeError returns the text of a directory's error. It omits a diagnostic that has four consecutive bytes of a password.
-func describeError(err error, passwords ...auth.Secret) string {
+func describeError(err error, passwords ...engine.Secret) string {
 	code, responded := ldapconn.ResultCode(err)
 	e, _ := errors.AsType[*ldap.Error](err)
 	if !responded {

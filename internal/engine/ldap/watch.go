@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/rotation"
 )
@@ -22,7 +21,7 @@ func (b *backend) repairPassword(ctx context.Context, committer engine.Committer
 }
 
 // login is tryBind for a rotation.Watch.
-func (s *session) login(name string, password auth.Secret) rotation.Login {
+func (s *session) login(name string, password engine.Secret) rotation.Login {
 	valid, err := s.tryBind(name, password)
 	if err != nil {
 		return rotation.Unknown
@@ -111,7 +110,7 @@ func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) err
 }
 
 // findWorkingRootPassword returns the result of a bind with bindpass, and the delayed password that works instead, if any.
-func findWorkingRootPassword(ctx context.Context, c *config) (working auth.Secret, _ rotation.Login) {
+func findWorkingRootPassword(ctx context.Context, c *config) (working engine.Secret, _ rotation.Login) {
 	others := c.Watch.Others(string(c.BindPass))
 	if len(others) == 0 {
 		return "", rotation.Accepted
@@ -132,9 +131,9 @@ func findWorkingRootPassword(ctx context.Context, c *config) (working auth.Secre
 	}
 
 	for _, password := range others {
-		switch s.login(c.bindName(), auth.Secret(password)) {
+		switch s.login(c.bindName(), engine.Secret(password)) {
 		case rotation.Accepted:
-			return auth.Secret(password), rotation.Refused
+			return engine.Secret(password), rotation.Refused
 		case rotation.Unknown:
 			return "", rotation.Unknown
 		}

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -56,9 +56,9 @@ func (r leaseRoutes) routes() []engine.Route {
 		{Path: "leases", Help: "List leases of a type.", Sudo: true, Answers: engine.Answers{engine.Read: irrevocableLeases{}}, Read: call.Handle(listIrrevocable),
 			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "Maximum number of leases, or \"none\" for no limit."})},
 		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
-		{Path: call.LeaseLookup, Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs, and needs sudo.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
+		{Path: call.LeaseLookup, Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs, and needs sudo.", Fields: append(collection.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
-		{Path: "leases/lookup/{prefix...}", Help: "List the lease IDs under a prefix, including those of tokens.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
+		{Path: "leases/lookup/{prefix...}", Help: "List the lease IDs under a prefix, including those of tokens.", Sudo: true, Fields: append(collection.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
 		{Path: "leases/tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
 	}
 	renewed := engine.Answers{engine.Update: engine.Envelope{}}

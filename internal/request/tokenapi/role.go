@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
@@ -18,7 +19,7 @@ var roleName = engine.Field{Name: "role_name", Help: "Name of the role."}
 // https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role
 func tokenRoleRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, AnyNode: true, List: call.Handle(listTokenRoles)},
+		{Path: "roles", Help: "List the roles.", Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, AnyNode: true, List: call.Handle(listTokenRoles)},
 		{Path: "roles/{role_name}", Help: "Manage a token role, which sets the properties and limits of the tokens created with it.", Fields: append([]engine.Field{roleName}, param.Fields[token.Role]()...), AnyNode: true, Exists: call.Handle(tokenRoleExists),
 			Answers: engine.Answers{engine.Read: tokenRole{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(readTokenRole), Write: call.Handle(writeTokenRole), Delete: call.Handle(deleteTokenRole)},
@@ -95,7 +96,7 @@ func writeTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err := next.Complete(r.Type); err != nil {
 		return nil, err
 	}
-	return auth.Warn(tokenRoleWarnings(req, &next)), c.Tokens.PutRole(c.Tx, name, &next)
+	return engine.Warn(tokenRoleWarnings(req, &next)), c.Tokens.PutRole(c.Tx, name, &next)
 }
 
 // tokenRoleWarnings names the parameters of a write that do not have their full effect in r.

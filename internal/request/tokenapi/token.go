@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/engine"
+	"github.com/strongroom/strongroom/internal/engine/collection"
 	"github.com/strongroom/strongroom/internal/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
@@ -43,7 +43,7 @@ func Routes() []engine.Route {
 		{Path: "revoke", Help: "Revoke a token, with its child tokens and leases.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
 		{Path: "revoke-accessor", Help: "Revoke a token by its accessor. The token's child tokens and leases are revoked too.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
 		{Path: "revoke-orphan", Help: "Revoke a token but not its child tokens, which become orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
-		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listAccessors)},
+		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: collection.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listAccessors)},
 		{Path: "tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
 	}
 	return append(routes, tokenRoleRoutes()...)

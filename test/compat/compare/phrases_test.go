@@ -68,7 +68,7 @@ var unrecordedPhrases = []struct{ text, client, file string }{
 	{"preflight capability check returned 403", "none that we know. People search for these words", "internal/request/sys/ui.go"},
 	{"invalid mount accessor", hvacTests, "internal/request/identityapi/identity.go"},
 	{"unknown audit backend", hvacTests, "internal/observe/audit/admin.go"},
-	{"invalid 'tls_min_version'", hvacTests, "internal/auth/ldapconn/server.go"},
+	{"invalid 'tls_min_version'", hvacTests, "internal/engine/ldapconn/server.go"},
 	{"could not verify hash file", "restore scripts, which then add -force", "internal/cluster/fileimport/snapshots.go"},
 }
 

@@ -1,4 +1,5 @@
-package auth
+// Package collection stores the roles or users of an engine or auth method by name, and serves their common routes.
+package collection
 
 import (
 	"context"
@@ -22,8 +23,8 @@ type Stored[T any] struct {
 	cache  *storage.Cache[*T]
 }
 
-// NewStored are the documents in folder, named by the path parameter param, as decode reads them.
-func NewStored[T any](folder, param string, decode func([]byte) (*T, error)) *Stored[T] {
+// New are the documents in folder, named by the path parameter param, as decode reads them.
+func New[T any](folder, param string, decode func([]byte) (*T, error)) *Stored[T] {
 	return &Stored[T]{folder, param, decode, storage.NewCache[*T](cacheSize)}
 }
 
@@ -93,15 +94,7 @@ func (s *Stored[T]) Write(ctx context.Context, req *engine.Request, fresh *T, ed
 	if err != nil {
 		return nil, err
 	}
-	return Warn(warnings), s.Put(req, name, fresh)
-}
-
-// Warn is an answer of warnings alone; nil if there are none.
-func Warn(warnings []string) *engine.Response {
-	if len(warnings) == 0 {
-		return nil
-	}
-	return &engine.Response{Warnings: warnings}
+	return engine.Warn(warnings), s.Put(req, name, fresh)
 }
 
 // Put stores v under name.
@@ -126,15 +119,33 @@ func (s *Stored[T]) Delete(_ context.Context, req *engine.Request) (*engine.Resp
 	return nil, nil
 }
 
-// RenewByRole returns the grant of the named role as it is now, or refuses the renewal if the role was deleted.
-// An imported token has no Grant.Role, so methods take the name from the token's metadata then.
-func RenewByRole[T any](ctx context.Context, req *engine.Request, roles *Stored[T], name string, token func(*T) *Token) (*engine.Grant, error) {
-	r, err := roles.Load(ctx, req, name)
+// Visit calls visit for each document, and stops at the first error. It bypasses the cache, to avoid evicting entries that logins need.
+func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(name string, v *T) error) error {
+	return req.Storage.View(s.folder).Visit(ctx, func(name string, value []byte) error {
+		v, err := s.decode(value)
+		if err != nil {
+			return err
+		}
+		return visit(name, v)
+	})
+}
+
+// ListFields are the paging parameters of List.
+func ListFields() []engine.Field {
+	return []engine.Field{
+		{Name: "after", Help: "List only the names that sort after this name."},
+		{Name: "limit", Type: engine.Int, Help: "Maximum number of names to list. 0 lists all."},
+	}
+}
+
+// List answers the names below folder of the mount's storage.
+func List(ctx context.Context, req *engine.Request, folder string) (*engine.Response, error) {
+	names, err := req.Storage.List(ctx, folder, req.Data.String("after"), int(req.Data.Int("limit")))
 	if err != nil {
 		return nil, err
 	}
-	if r == nil {
-		return nil, engine.Invalidf("cannot renew the token because role %q no longer exists", name)
+	if len(names) == 0 {
+		return nil, engine.ErrNotFound
 	}
-	return token(r).Grant(), nil
+	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }

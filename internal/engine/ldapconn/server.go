@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/engine/param"
@@ -21,16 +20,16 @@ import (
 
 // Server holds the directory's connection parameters.
 type Server struct {
-	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several URLs with commas to try them in order. The default is ldap://127.0.0.1."`
-	StartTLS       bool        `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
-	InsecureTLS    bool        `json:"insecure_tls" help:"Do not verify the directory's certificate. An attacker on the network can then read all passwords."`
-	Certificate    string      `json:"certificate" help:"CA certificate for verifying the LDAP server, in PEM. The default is the system's CAs."`
-	ClientCert     string      `json:"client_tls_cert" help:"Client certificate to present to the directory, in PEM."`
-	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
-	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Minimum TLS version: tls10, tls11, tls12 (the default) or tls13."`
-	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Maximum TLS version: tls10, tls11, tls12 (the default) or tls13."`
-	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"In seconds." help:"How long to try to connect to one server before trying the next. The default is 30s."`
-	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"In seconds." help:"Total time allowed for the LDAP requests of one login or password rotation; 90s by default."`
+	URL            string        `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several URLs with commas to try them in order. The default is ldap://127.0.0.1."`
+	StartTLS       bool          `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
+	InsecureTLS    bool          `json:"insecure_tls" help:"Do not verify the directory's certificate. An attacker on the network can then read all passwords."`
+	Certificate    string        `json:"certificate" help:"CA certificate for verifying the LDAP server, in PEM. The default is the system's CAs."`
+	ClientCert     string        `json:"client_tls_cert" help:"Client certificate to present to the directory, in PEM."`
+	ClientKey      engine.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
+	TLSMin         string        `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Minimum TLS version: tls10, tls11, tls12 (the default) or tls13."`
+	TLSMax         string        `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Maximum TLS version: tls10, tls11, tls12 (the default) or tls13."`
+	ConnectTimeout int64         `json:"connection_timeout" default:"30" param:",seconds" answer:"In seconds." help:"How long to try to connect to one server before trying the next. The default is 30s."`
+	RequestTimeout int64         `json:"request_timeout" default:"90" param:",seconds" answer:"In seconds." help:"Total time allowed for the LDAP requests of one login or password rotation; 90s by default."`
 }
 
 // Complete restores the defaults of empty parameters, and validates all of them.
