@@ -38,10 +38,10 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/server/sealconfig"
+	"github.com/strongroom/strongroom/internal/server/webui"
 	"github.com/strongroom/strongroom/internal/settings/logs"
 	"github.com/strongroom/strongroom/internal/storage/raftfix"
 	"github.com/strongroom/strongroom/internal/usertext"
-	"github.com/strongroom/strongroom/ui"
 )
 
 // Main is the server command: it runs a node until ctx ends and returns the
@@ -163,9 +163,9 @@ func open(config *Config, opts Options, logger hclog.Logger) (*running, error) {
 	nc.Checkup = s.checkupOptions()
 	nc.CheckSettings = settingsCheck(config, logger)
 	s.node = node.New(nc)
-	var pages http.Handler // a nil *ui.Handler would not be a nil http.Handler
+	var pages http.Handler // a nil *webui.Handler would not be a nil http.Handler
 	if config.UI {
-		pages = ui.New()
+		pages = webui.New()
 	}
 	bodies := httpapi.NewBodies(config.MaxMemory)
 	api := func(l Listener) *httpapi.Handler {
