@@ -110,7 +110,7 @@ func formerPackage(t *testing.T, kind string) string {
 	}
 	return former.Keep(t, fmt.Sprintf("%x.%s", sum.Sum(nil)[:6], kind), func() string {
 		dir := t.TempDir()
-		pack(t, options{version: "0.1.0", out: dir}, former.Release(t, former.Newest), kind)
+		pack(t, options{version: "0.1.0", out: dir}, former.Release(t, former.Commit), kind)
 		return only(t, dir, "*."+kind)
 	})
 }

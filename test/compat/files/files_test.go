@@ -84,7 +84,7 @@ func TestFilesOfReleases(t *testing.T) {
 			}
 
 			recorded := s.load(t)
-			s.compare(t, recorded, s.observe(t, binDir, recorded[former.Newest]))
+			s.compare(t, recorded, s.observe(t, binDir, recorded[former.Commit]))
 		})
 	}
 }
@@ -115,7 +115,7 @@ func (s scenario) compare(t *testing.T, recorded map[string][]string, current []
 	}
 
 	if t.Failed() {
-		latest := former.Newest
+		latest := former.Commit
 		t.Logf("new since %s:\n%s", latest, strings.Join(jsonshape.Lost(withoutImplied(current), recorded[latest]), "\n"))
 	}
 }

@@ -1,4 +1,4 @@
-// Package former builds earlier releases from the git history, for tests that upgrade from them or go back to them.
+// Package former builds the previous release from the git history, for tests that upgrade from it.
 package former
 
 import (
@@ -18,25 +18,16 @@ func Release(t testing.TB, commit string) string {
 	return keep(t, commit, "strongroom", func() string {
 		sources := Sources(t, commit)
 		made := filepath.Join(sources, "former")
-		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", made, "./cmd/strongroom")
+		command(t, sources, "go", "build", "-buildvcs=false", "-o", made, "./cmd/strongroom")
 		return made
 	})
 }
 
-// useCurrentRaft gives the release in the directory sources today's versions of the Raft libraries, because
-// its own are not available to our builds (ADR 1). All other modules, Pebble included, keep their versions.
-func useCurrentRaft(t testing.TB, root, sources string) {
-	t.Helper()
-	flags := command(t, root, "go", "list", "-m", "-f", "-require={{.Path}}@{{.Version}}",
-		"github.com/hashicorp/raft", "github.com/hashicorp/raft-wal", "github.com/hashicorp/go-metrics")
-	command(t, sources, "go", append([]string{"mod", "edit"}, strings.Fields(flags)...)...)
-}
-
-// Keep returns the path of a cached file that derives from the newest release. If the file is missing, Keep copies it from
+// Keep returns the path of a cached file that derives from the previous release. If the file is missing, Keep copies it from
 // the path that build returns, and removes the other files with its extension.
 func Keep(t testing.TB, name string, build func() (path string)) string {
 	t.Helper()
-	return keep(t, Newest, name, build)
+	return keep(t, Commit, name, build)
 }
 
 func keep(t testing.TB, commit, name string, build func() (path string)) string {

@@ -11,7 +11,7 @@ func Operator(t testing.TB, commit string) string {
 	return keep(t, commit, "strongroom-operator", func() string {
 		sources := Sources(t, commit)
 		built := filepath.Join(sources, "former")
-		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", built, "./cmd/strongroom-operator")
+		command(t, sources, "go", "build", "-buildvcs=false", "-o", built, "./cmd/strongroom-operator")
 		return built
 	})
 }

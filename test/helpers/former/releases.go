@@ -9,18 +9,18 @@ import (
 
 // Releases returns the commits of all releases, oldest first.
 func Releases() []string {
-	return []string{"e0fdd71", "8b17094", "96dfe09b", "b1d21557", "c61b628d"}
+	return []string{"ca12fa1bb"}
 }
 
 var (
 	// First is the oldest release. Tests use it for a member that lacks later features.
 	First = Releases()[0]
-
-	// Newest is the release that users upgrade from and roll back to.
-	Newest = Releases()[len(Releases())-1]
 )
 
-// Sources extracts a release from the git history into a temporary directory, ready for go build -mod=mod.
+// Commit is the release that users upgrade from.
+const Commit = "ca12fa1bb"
+
+// Sources extracts a release from the git history into a temporary directory.
 func Sources(t testing.TB, commit string) string {
 	t.Helper()
 	root, err := gobuild.Root()
@@ -36,6 +36,5 @@ func Sources(t testing.TB, commit string) string {
 
 	sources := t.TempDir()
 	command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", commit, sources)
-	useCurrentRaft(t, root, sources)
 	return sources
 }

@@ -22,7 +22,7 @@ func TestWrongClocks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	released := former.Release(t, former.Newest)
+	released := former.Release(t, former.Commit)
 	one, three := []string{server}, []string{server, server, server}
 
 	run := func(name string, programs []string, test func(*site)) {

@@ -75,7 +75,7 @@ func TestWayBack(t *testing.T) {
 		}
 	}
 
-	for _, release := range []string{former.Newest, former.First} {
+	for _, release := range []string{former.Commit, former.First} {
 		runs(former.Release(t, release))
 		check()
 		vault("kv", "put", "kv/old", "by="+release)

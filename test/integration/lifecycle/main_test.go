@@ -117,7 +117,7 @@ var scenarios = []string{
 func TestLifecycle(t *testing.T) {
 	bin := programs{binary: serverBinary(t), cliBinary: cliBinary(t), shellPath: installShell(t)}
 	total := &tally{}
-	former.Release(t, former.Newest) // concurrent runs would each build it
+	former.Release(t, former.Commit) // concurrent runs would each build it
 
 	runSeed := func(seed int) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, bin, plans().Example(seed), total) })

@@ -99,7 +99,7 @@ func downgradeAndUpgrade(o *owner, c *choice) {
 	}
 
 	o.logf("    downgrade %v", nodes)
-	installBinary(o, former.Release(o.t, former.Newest), nodes)
+	installBinary(o, former.Release(o.t, former.Commit), nodes)
 	if election {
 		stepDown(o, nil)
 	}
