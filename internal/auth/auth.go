@@ -1,6 +1,6 @@
 // Package auth owns what all auth methods share: the token_* parameters of a
-// role and the token that a login gets from them, addresses that one may log in
-// from, and listings. It knows no method and never sees a token.
+// role and the token that a login gets from them, and addresses that one may log in
+// from. It knows no method and never sees a token.
 //
 // https://developer.hashicorp.com/vault/docs/concepts/tokens
 package auth

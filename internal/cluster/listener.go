@@ -1,7 +1,3 @@
-// Package cluster owns the port between nodes. Its listener speaks only mutual TLS 1.3
-// under the cluster's own CA, and carries Raft and forwarded requests side by side. The
-// package also has the protocol by which a new node proves that it may join. It decides
-// nothing about who leads or what a request may do.
 package cluster
 
 import (

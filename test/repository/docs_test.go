@@ -202,7 +202,7 @@ func TestErrorsAreAsDocumented(t *testing.T) {
 	var source strings.Builder
 	var reasons []string
 	reason := regexp.MustCompile(`(?m)^\tReason\w+ += "(\w+)"`)
-	for _, root := range []string{"api", "auth", "cmd", "engine", "internal", "operator", "settings"} {
+	for _, root := range []string{"api", "cmd", "internal"} {
 		err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

@@ -50,7 +50,7 @@ func rankOf(layers map[string]float64, dir string) (float64, bool) {
 
 // owner returns the engine, auth method or group of commands that contains dir, or else dir. Imports within an owner are not checked.
 func owner(dir string) string {
-	for _, parent := range []string{"engine/", "auth/", "internal/cli/commands/"} {
+	for _, parent := range []string{"internal/engine/", "internal/auth/", "internal/cli/commands/"} {
 		if rest, ok := strings.CutPrefix(dir, parent); ok {
 			name, _, _ := strings.Cut(rest, "/")
 			return parent + name
@@ -77,7 +77,7 @@ func faults(units []unit, layers map[string]float64) []string {
 func layering(u unit, layers map[string]float64) []string {
 	i := slices.IndexFunc(areas, func(a area) bool { return within(u.dir, a.dir) })
 	own, isRanked := rankOf(layers, u.dir)
-	needsRank := i < 0 || within(u.dir, "internal/cli")
+	needsRank := i < 0 || areas[i].dir == "internal/cli"
 	if needsRank && !isRanked {
 		return []string{u.dir + " has no rank: add it to ranks_test.go, after all that it imports"}
 	}
@@ -96,6 +96,8 @@ func layering(u unit, layers map[string]float64) []string {
 				found = append(found, fmt.Sprintf("%s imports %s: outside %s, it may import only %v", u.dir, dir, areas[i].dir, areas[i].allowed))
 			}
 		case !needsRank:
+		case within(u.dir, "internal/engine") && within(dir, "internal/auth"):
+			found = append(found, fmt.Sprintf("%s imports %s: move what both need to internal/engine", u.dir, dir))
 		case !hasRank, within(dir, "internal/cli") != within(u.dir, "internal/cli"):
 			found = append(found, fmt.Sprintf("%s imports %s, which is not part of the server", u.dir, dir))
 		case other >= own:
@@ -191,6 +193,24 @@ func TestLayers(t *testing.T) {
 	}
 }
 
+// Only the resources' types are for others to import. The other packages outside internal/ are binaries, tools and embedded files.
+func TestOnePublicPackage(t *testing.T) {
+	t.Chdir(root)
+	units, err := readUnits(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, u := range units {
+		top, _, _ := strings.Cut(u.dir, "/")
+		isPrivate := slices.Contains([]string{"internal", "cmd", "build", "test"}, top)
+		onlyEmbeds := slices.Equal(u.imports, []string{"embed"})
+		if !isPrivate && !onlyEmbeds && u.dir != "api/v1beta1" {
+			t.Errorf("other modules can import %s: move it below internal/", u.dir)
+		}
+	}
+}
+
 // No module with a licence that is not free comes in through another one either.
 func TestModuleLicences(t *testing.T) {
 	t.Chdir(root)
@@ -219,12 +239,16 @@ func TestLayersCatchesFaults(t *testing.T) {
 		{"peer", "internal/core/token", []string{"github.com/strongroom/strongroom/internal/core/acl"}, "never a peer"},
 		{"engine on the contract", "internal/engine/transit", []string{"github.com/strongroom/strongroom/internal/engine"}, ""},
 		{"engine sees tokens", "internal/engine/transit", []string{"github.com/strongroom/strongroom/internal/core/token"}, "lower ranks only"},
-		{"method sees tokens", "auth/ldap", []string{"github.com/strongroom/strongroom/internal/core/token"}, "lower ranks only"},
+		{"method sees tokens", "internal/auth/ldap", []string{"github.com/strongroom/strongroom/internal/core/token"}, "lower ranks only"},
 		{"engine on an engine", "internal/engine/transit", []string{"github.com/strongroom/strongroom/internal/engine/kv"}, "never a peer"},
 		{"engine on its own folder", "internal/engine/pki", []string{"github.com/strongroom/strongroom/internal/engine/pki/acme"}, ""},
 		{"harness", "internal/storage/storagetest", []string{"github.com/strongroom/strongroom/internal/storage"}, ""},
 		{"program on a harness", "internal/storage", []string{"github.com/strongroom/strongroom/internal/storage/storagetest"}, "lower ranks only"},
-		{"operator on the server", "internal/operator/kinds/vaultauth", []string{"github.com/strongroom/strongroom/internal/storage"}, "outside operator,"},
+		{"engine on auth", "internal/engine/ldap", []string{module + "internal/auth"}, "move what both need"},
+		{"method on an engine", "internal/auth/ldap", []string{module + "internal/engine/kv"}, "never a peer"},
+		{"agent on the operator", "internal/agent", []string{module + "internal/operator/pace"}, "outside internal/agent,"},
+		{"plugin on the operator", "internal/cli/kubectl", []string{module + "internal/operator/pace"}, "outside internal/cli/kubectl,"},
+		{"operator on the server", "internal/operator/kinds/vaultauth", []string{"github.com/strongroom/strongroom/internal/storage"}, "outside internal/operator,"},
 		{"operator's program on the server", "cmd/strongroom-operator", []string{"github.com/strongroom/strongroom/internal/server"}, "outside cmd/strongroom-operator,"},
 		{"operator on itself", "internal/operator/kinds/vaultauth", []string{"github.com/strongroom/strongroom/internal/operator/condition", "github.com/strongroom/strongroom/api/v1beta1"}, ""},
 		{"API types on the operator", "api/v1beta1", []string{"github.com/strongroom/strongroom/internal/operator"}, "outside api,"},

@@ -9,7 +9,8 @@ type rank struct {
 // serverRanks is in ascending order: a package may import only those of earlier lines.
 var serverRanks = []rank{
 	{"ui", "."},
-	{"usertext", ". spelling"},
+	{"internal/usertext", ". spelling"},
+	{"internal", "backup base core observe request"}, // only their package comments
 	{"internal/base", "atomicfile egress minjson reconnect systemd tcpport tempfile templatelimit timing timing/builddate"},
 
 	{"internal/observe", "health"},
@@ -37,12 +38,12 @@ var serverRanks = []rank{
 	{"internal/observe", "audit httplog inspect metrics"},
 	{"internal/observe", "history"},
 
-	{"engine", "schema password nametemplate"},
-	{"engine", "."},
-	{"engine", "param takeover rotation"},
-	{"auth", "."},
-	{"auth", "ldapconn"},
-	{"engine auth", "*"},
+	{"internal/engine", "schema password nametemplate"},
+	{"internal/engine", "."},
+	{"internal/engine", "param mountimport rotation"},
+	{"internal/engine", "collection ldapconn"},
+	{"internal/auth", "."},
+	{"internal/engine internal/auth", "*"},
 	{"internal/core", "clock namespace identity lockout quota lease policy passkey catalog"},
 	{"internal/core", "mount acl token oidc mfa gainedrights"},
 	{"internal/core", "pluginmount"},
@@ -51,22 +52,22 @@ var serverRanks = []rank{
 	{"internal/request", "discovery identityapi oidcapi mfaapi stale tokenapi"},
 	{"internal/request", "accessapi"},
 	{"internal/request", "gateway sys"},
-	{"internal/request", "migrate"},
+	{"internal/request", "storageimport"},
 
 	{"internal/cluster", ". wait"},
 	{"internal/cluster", "reads rpc"},
 	{"internal/cluster", "member"},
-	{"internal/cluster", "active compare declare inplace membership verify"},
-	{"internal/cluster", "ceremony join transfer"},
+	{"internal/cluster", "active compare declare membership verify volumeimport"},
+	{"internal/cluster", "ceremony fileimport join"},
 	{"internal/cluster", "restore"},
 	{"internal/cluster", "unseal"},
 	{"internal/cluster", "checkup founding peerapi"},
 	{"internal/cluster", "node"},
 
-	{"settings", "."},
-	{"settings", "logs socket telemetry"},
+	{"internal/settings", "."},
+	{"internal/settings", "logs socket telemetry"},
 
-	{"internal/server", "httpapi pluginconfig"},
+	{"internal/server", "httpapi pluginconfig webui"},
 	{"internal/server", "sealconfig"},
 	{"internal/server", "."},
 	{"internal/server", "diagnose"},
@@ -90,28 +91,25 @@ type area struct {
 
 // areas applies to a package through the first entry that contains it.
 var areas = []area{
-	// Clients know the API, and the formats of what they read or write without a server.
+	// Clients know the API, and the formats of what they read or write without a server. None imports the operator.
+	{"internal/client", []string{"internal/base", "internal/usertext", "internal/accessreport", "api"}},
+	{"internal/cli/kubectl", []string{"internal/base", "internal/usertext", "internal/client", "internal/accessreport", "api"}},
 	{"internal/cli", []string{
-		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/tempfile", "internal/base/timing",
-		"usertext", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
-		"internal/agent/child", "internal/client/trust", "internal/client/eventstream", "internal/client/throttle",
-		"internal/agent/lease", "internal/agent/remote", "internal/agent/render", "internal/agent/supervisor",
+		"internal/base", "internal/usertext", "internal/client", "internal/accessreport", "internal/doctor/.", "internal/observe/health",
+		"internal/agent/child", "internal/agent/lease", "internal/agent/remote", "internal/agent/render", "internal/agent/supervisor",
 		"internal/storage/snapshot", "internal/storage/bucket", "internal/storage/vaultstorage", "internal/storage/exportfile",
-		"internal/backup/offsite",
-		"internal/cluster/verify", "internal/core/gainedrights", "internal/engine/mountimport", "internal/engine/transit/keywrap", "internal/engine/kv/mergepatch",
+		"internal/backup/offsite", "internal/cluster/verify", "internal/core/gainedrights",
+		"internal/engine/mountimport", "internal/engine/transit/keywrap", "internal/engine/kv/mergepatch",
 	}},
 	{"internal/agent", []string{
-		"internal/base/atomicfile", "internal/base/reconnect", "internal/base/systemd", "internal/base/tcpport", "internal/base/timing",
-		"usertext", "settings", "internal/observe/httplog", "internal/observe/metrics",
-		"internal/client/eventstream", "internal/client/throttle",
+		"internal/base", "internal/usertext", "internal/client", "internal/settings", "internal/observe/httplog", "internal/observe/metrics",
 	}},
-	{"internal/csi", []string{"usertext", "settings", "internal/agent", "internal/kube"}},
-	{"internal/injector", []string{"internal/base/timing", "usertext", "settings", "internal/agent/config", "internal/kube", "internal/observe/httplog"}},
-	{"operator", []string{
-		"internal/base/atomicfile", "internal/base/minjson", "internal/base/reconnect", "internal/base/templatelimit", "internal/base/timing",
-		"usertext", "api", "internal/accessreport",
+	{"internal/csi", []string{"internal/base", "internal/usertext", "internal/settings", "internal/agent", "internal/kube"}},
+	{"internal/injector", []string{
+		"internal/base", "internal/usertext", "internal/settings", "internal/agent/config", "internal/kube", "internal/observe/httplog",
 	}},
-	{"cmd/strongroom-operator", []string{"internal/base/timing", "operator", "api", "config"}},
+	{"internal/operator", []string{"internal/base", "internal/usertext", "internal/client", "internal/accessreport", "api"}},
+	{"cmd/strongroom-operator", []string{"internal/base", "internal/operator", "api", "config"}},
 	{"api", nil},
 	{"config", nil},
 	{"ui", nil},

@@ -132,8 +132,8 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 	}
 	goFiles(t, func(path string, file *ast.File) {
 		path = filepath.ToSlash(path)
-		root, _, _ := strings.Cut(path, "/")
-		if strings.HasSuffix(path, "_test.go") || !slices.Contains([]string{"internal", "auth", "engine"}, root) || public[path] != "" {
+		authenticatesNobody := within(path, "internal/operator") || within(path, "internal/cli/kubectl")
+		if strings.HasSuffix(path, "_test.go") || !within(path, "internal") || authenticatesNobody || public[path] != "" {
 			return
 		}
 		ast.Inspect(file, func(n ast.Node) bool {

@@ -1,4 +1,5 @@
-// Package fileimport moves all of a running cluster's data in and out: snapshots, rollbacks, exports and imports.
+// Package fileimport loads an uploaded file into a running cluster: our snapshot, our export, or Vault's snapshot.
+// It also writes the first two.
 package fileimport
 
 import (
