@@ -1,10 +1,8 @@
 package cluster
 
 import (
-	"crypto/x509"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -35,17 +33,5 @@ func TestIdentityIgnoresDates(t *testing.T) {
 		if _, err := listen(t, Config{Identity: loaded}).Removed(t.Context(), peer.Advertise()); err != nil {
 			t.Errorf("%d years: %v", years, err)
 		}
-	}
-}
-
-// The clock of a synctest bubble shows the year 2000.
-func TestEarlierReleasesAcceptCertificateFromThePast(t *testing.T) {
-	var id *Identity
-	synctest.Test(t, func(t *testing.T) { id = issue(t, newCA(t), "a") })
-
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(id.Trust().PEM())
-	if _, err := id.cert.Verify(x509.VerifyOptions{DNSName: nodeName, Roots: roots}); err != nil {
-		t.Error(err)
 	}
 }

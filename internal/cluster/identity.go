@@ -26,7 +26,7 @@ import (
 const nodeName = "node.strongroom.internal"
 
 // The cluster port ignores the dates of certificates, because a node may boot with any date. The list of removed certificates
-// keeps former members out. Earlier releases do check the dates, and replace a certificate by its age, so it cannot be backdated.
+// keeps former members out. A node replaces its certificate by its age, so it cannot be backdated.
 const (
 	skew         = time.Hour // by which a new certificate is backdated
 	noExpiryYear = 9999

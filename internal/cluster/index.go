@@ -12,23 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// A standby requests a read index before its reads, so these protocols are minimal: HTTP would cost several times as much.
-// docs/format/cluster.md specifies them.
-const (
-	protocolIndex   = "strongroom-index/2"
-	protocolIndexV1 = "strongroom-index/1" // of earlier releases
-)
+// A standby requests a read index before its reads, so this protocol is minimal: HTTP would cost several times as much.
+// docs/format/cluster.md specifies it.
+const protocolIndex = "strongroom-index/2"
 
 // indexResponse is an encoded storage.ReadIndex. It is zero from a node that does not lead.
 type indexResponse [24]byte
-
-// onWire returns the part that a protocol carries.
-func (r *indexResponse) onWire(protocol string) []byte {
-	if protocol == protocolIndexV1 {
-		return r[:8]
-	}
-	return r[:]
-}
 
 func (r *indexResponse) set(index storage.ReadIndex) {
 	binary.BigEndian.PutUint64(r[:], index.Index)
@@ -67,7 +56,7 @@ func (l *Listener) serveIndex(p *peer) {
 
 		response.set(index)
 		p.SetWriteDeadline(time.Now().Add(indexTimeout))
-		if _, err := p.Write(response.onWire(p.protocol)); err != nil {
+		if _, err := p.Write(response[:]); err != nil {
 			return
 		}
 	}
@@ -92,7 +81,7 @@ func (l *Listener) ReadIndex(ctx context.Context, addr string) (storage.ReadInde
 		c.drop()
 	}
 	if c.peer == nil {
-		p, err := l.dial(ctx, addr, "", protocolIndex, protocolIndexV1)
+		p, err := l.dial(ctx, addr, "", protocolIndex)
 		if err != nil {
 			return storage.ReadIndex{}, err
 		}
@@ -102,7 +91,7 @@ func (l *Listener) ReadIndex(ctx context.Context, addr string) (storage.ReadInde
 	setDeadline(ctx, c.peer)
 	_, err := c.peer.Write([]byte{'?'})
 	if err == nil {
-		_, err = io.ReadFull(c.peer, response.onWire(c.peer.protocol))
+		_, err = io.ReadFull(c.peer, response[:])
 	}
 	if err != nil {
 		c.drop()

@@ -50,17 +50,6 @@ func TestReadIndex(t *testing.T) {
 		}
 	}
 
-	other.index.drop()
-	other.index.peer, err = other.dial(t.Context(), other.index.addr, "", protocolIndexV1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		if got, err := ask(); got != (storage.ReadIndex{Index: index.Load()}) || err != nil {
-			t.Fatalf("with the protocol of earlier releases: %d, %v", got, err)
-		}
-	}
-
 	other.index.peer.Conn.Close() // as a broken network does
 	if _, err := ask(); err == nil {
 		t.Error("a lost connection answers")

@@ -82,6 +82,7 @@ type Listener struct {
 	open     map[*peer]struct{} // every proven connection
 	index    indexConn
 	moved    sync.Map // node ID to address; see Redirect
+	older    sync.Map // the IDs of the nodes whose last dial failed with ErrOlderPeer
 }
 
 // Listen binds the port and serves it until Close.
@@ -191,14 +192,14 @@ func (l *Listener) tlsConfig(protocols ...string) *tls.Config {
 func (l *Listener) serveConn(c net.Conn) {
 	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
-	p, err := l.handshake(ctx, tls.Server(c, l.tlsConfig(protocolRaft, protocolForward, protocolIndex, protocolIndexV1, protocolRemoved)))
+	p, err := l.handshake(ctx, tls.Server(c, l.tlsConfig(protocolRaft, protocolForward, protocolIndex, protocolRemoved)))
 	if err == nil && p.protocol == protocolRemoved {
 		l.tellRemoved(ctx, p)
 		p.Close()
 		return
 	}
 	if err == nil {
-		err = l.admit(p)
+		err = errors.Join(l.admit(p), l.checkInboundRelease(p))
 	}
 	if err != nil {
 		refuse(p, c)
@@ -208,7 +209,7 @@ func (l *Listener) serveConn(c net.Conn) {
 	switch p.protocol {
 	case protocolRaft:
 		l.raft.push(p)
-	case protocolIndex, protocolIndexV1:
+	case protocolIndex:
 		l.running.Go(func() { l.serveIndex(p) }) // ends with the connection, at the latest with l
 	default:
 		l.forward.push(p)
@@ -268,12 +269,18 @@ func (l *Listener) dial(ctx context.Context, addr, id string, protocols ...strin
 	if err != nil {
 		return nil, fmt.Errorf("cluster: dial %s: %w", addr, err)
 	}
-	p, err := l.handshake(ctx, tls.Client(c, l.tlsConfig(protocols...)))
+	var isOlder bool
+	config := l.tlsConfig(protocols...)
+	detectOlderPeer(config, &isOlder)
+	p, err := l.handshake(ctx, tls.Client(c, config))
 	if err == nil && id != "" && p.id != id {
 		err = fmt.Errorf("reached node %q, but expected node %q", p.id, id)
 	}
 	if err == nil {
 		err = l.admit(p)
+	}
+	if err == nil {
+		err = l.recordRelease(p.id, isOlder)
 	}
 	if err != nil {
 		refuse(p, c)

@@ -170,24 +170,17 @@ func (f Facts) startProblem(m Member) string {
 		return ""
 	case l.DataMissing:
 		return "its data was deleted or unmounted"
-	case l.Files.hasUnreadable():
+	case l.Files.Damage != "", l.Files.Forbidden != "":
 		return "it cannot read all of its files"
 	case l.ConfigInvalid, l.TLSError != "", slices.ContainsFunc(l.Pod, PodObject.isBroken):
 		return "its configuration no longer loads"
 	}
 
-	isRemovingSeal := slices.ContainsFunc(l.Seals, f.leadsToOwnCluster) // that needs a restart, while another node serves the seal
+	isRemovingSeal := slices.ContainsFunc(l.Seals, func(s Seal) bool { return s.OwnCluster }) // that needs a restart, while another node serves the seal
 	if f.isStranded(m) && !f.Keys.SharesUnseal && !isRemovingSeal {
 		return "none of its seals works"
 	}
 	return ""
-}
-
-func (f *Files) hasUnreadable() bool {
-	if f == nil { // an earlier release does not verify its files
-		return false
-	}
-	return f.Damage != "" || f.Forbidden != ""
 }
 
 // mayReplace checks that the other voters have the data, and can write without m.
@@ -220,7 +213,7 @@ func (f Facts) mayReplaceUnsaved(m Member) replaceClearance {
 
 // hasSoundData reports whether the member can write, and has verified files with the majority's data.
 func (m Member) hasSoundData() bool {
-	if m.Local == nil || m.Local.Files == nil {
+	if m.Local == nil {
 		return false
 	}
 

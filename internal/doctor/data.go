@@ -74,7 +74,6 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 	fix := "# Delete nothing before you have read " + dataRunbook + "\n" + cmd.downloadCopies(differing...)
 
 	down := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Responds })
-	outdated := slices.IndexFunc(f.Members, func(other Member) bool { return !other.Active && !other.Data.Compares })
 	pending := slices.IndexFunc(f.Members, func(other Member) bool {
 		isCompared := other.Active || other.Data.Equal || other.Data.Differs
 		return other.Voter && !isCompared
@@ -83,8 +82,6 @@ func (f Facts) adviseDiffers(differing ...Member) string {
 	switch {
 	case down >= 0:
 		fix += cmd.logs(f.Members[down]) + "  # then start that node with its data, so that it is compared\n"
-	case outdated >= 0:
-		fix += cmd.upgrade(f.mayRestart(f.Members[outdated]), f.Members[outdated]) + "\n"
 	case pending >= 0:
 		fix += cmd.logs(f.Members[pending]) + "  # not compared yet: wait, unless it needs a snapshot or cannot read its data\n"
 	case !f.majorityAgrees():

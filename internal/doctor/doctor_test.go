@@ -18,7 +18,7 @@ func healthy(nodes int) Facts {
 	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Listed: now, Rehearsed: now}}}
 	f.SecretExpiry = &SecretExpiry{Notice: 7 * 24 * time.Hour}
 	for i := range nodes {
-		local := &Local{Files: &Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
+		local := &Local{Files: Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
 		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,
 			Voter: true, WantsVote: true, Responds: true, Autopilot: OK, Local: local})
 	}
@@ -64,11 +64,10 @@ func TestFindings(t *testing.T) {
 			m.Data.Saved, m.Responds, m.Local = true, false, nil
 		}},
 		{"unknown data_not_compared", 3, func(_ *Facts, m *Member) { m.Data.Unreadable = true }},
-		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Message: "of an earlier release"} }},
+		{"critical node_not_ready", 3, func(_ *Facts, m *Member) { m.Fault = &health.Fault{Message: "without a kind"} }},
 		{"critical data_damaged", 3, func(_ *Facts, m *Member) { m.Local.Files.Damage = "rot" }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Unverified = "running" }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files.Age = 25 * time.Hour }},
-		{"unknown node_not_checked", 3, func(_ *Facts, m *Member) { m.Local.Files = nil }},
 		{"warning data_repaired", 3, func(_ *Facts, m *Member) { m.Local.Files.Repaired = "rot" }},
 		{"warning node_address", 3, func(_ *Facts, m *Member) { m.Local.AddressWarning = "moved" }},
 		{"critical storage_volatile", 3, func(_ *Facts, m *Member) { m.Local.Volatile = true }},
@@ -156,8 +155,7 @@ func TestAdviceReplacesOnlyDataThatWasOutvotedAndSaved(t *testing.T) {
 			t.Errorf("%s: %v: %s", fix(), err, out)
 		}
 
-		odd.Data = Data{Differs: true, Compares: true}
-		f.Members[2].Data.Compares = true
+		odd.Data = Data{Differs: true}
 		if !strings.Contains(fix(), "raft/mismatch-7") || replaces() {
 			t.Errorf("without a majority, the advice is %q", fix())
 		}
@@ -170,14 +168,13 @@ func TestMismatchWithAMissingMember(t *testing.T) {
 		third        Data
 		message, fix string
 	}{
-		"the third node is old":      {true, Data{}, "either may serve", "ssh n2.internal sudo systemctl restart"},
-		"and the second one is down": {false, Data{}, "either may serve", "ssh n1.internal sudo journalctl"},
-		"the third node is hashing":  {true, Data{Compares: true}, "either may serve", "ssh n2.internal sudo journalctl"},
-		"an outvoted node is down":   {false, Data{Compares: true, Equal: true}, "n1 differed from the majority", "ssh n1.internal sudo journalctl"},
+		"the second node is down":   {false, Data{}, "either may serve", "ssh n1.internal sudo journalctl"},
+		"the third node is hashing": {true, Data{}, "either may serve", "ssh n2.internal sudo journalctl"},
+		"an outvoted node is down":  {false, Data{Equal: true}, "n1 differed from the majority", "ssh n1.internal sudo journalctl"},
 	} {
 		f := healthy(3)
 		f.Members[1].Responds = c.oddResponds
-		f.Members[1].Data = Data{Differs: true, Compares: c.oddResponds}
+		f.Members[1].Data = Data{Differs: true}
 		f.Members[2].Data = c.third
 
 		var check Check

@@ -52,17 +52,16 @@ type Member struct {
 	Voter, WantsVote     bool
 	Responds             bool
 	Autopilot            Status        // OK if it has caught up, Unknown if autopilot has not said, and otherwise Warning
-	Outdated             bool          // its release has no Local
+	Outdated             bool          // the cluster port refuses its release
 	Skew                 time.Duration // a lower bound of its clock's distance from the active node's
 	Local                *Local        // nil if it sent none
-	Fault                *health.Fault // after a test write; that of an earlier release has no Kind
+	Fault                *health.Fault // after a test write
 	ClockFault           *health.Fault // even if Fault names another problem
 	Data                 Data
 }
 
 // Data is the result of comparing a member's data. Unless Equal or Differs is set, it was not compared.
 type Data struct {
-	Compares   bool // its release takes part
 	Equal      bool // to the active node's, at the last comparison
 	Differs    bool // from the active node's
 	Diverged   bool // it knows that a majority holds other data
@@ -86,7 +85,7 @@ type SavedData struct {
 type Local struct {
 	HostIP         string        `json:"host_ip"`     // of its Kubernetes node
 	Unreachable    []string      `json:"unreachable"` // the IDs of the members that it cannot reach
-	Addresses      []netip.Addr  `json:"addresses"`   // of its machine or pod; earlier releases omit them
+	Addresses      []netip.Addr  `json:"addresses"`   // of its machine or pod
 	AddressWarning string        `json:"address_warning"`
 	Volatile       bool          `json:"volatile"` // its data is in memory
 	Seals          []Seal        `json:"seals"`    // the auto seals that it depends on
@@ -100,15 +99,15 @@ type Local struct {
 	Audit          []AuditDevice `json:"audit"`
 	AuditDiscards  []string      `json:"audit_discards"` // the paths of the devices that keep no records
 	Disks          []Reading     `json:"disks"`
-	Heartbeat      *Heartbeat    `json:"heartbeat"` // earlier releases omit it
+	Heartbeat      *Heartbeat    `json:"heartbeat"`
 	Certificates   []Reading     `json:"certificates"`
 	TLSIssuer      TLSIssuer     `json:"tls_issuer"`
 	KitCA          string        `json:"kit_ca"` // a tlssecret.KitState
-	Access         *NodeAccess   `json:"access"` // earlier releases omit it
+	Access         *NodeAccess   `json:"access"`
 	SavedData      *SavedData    `json:"saved_data"`
-	Files          *Files        `json:"files"` // earlier releases omit it
+	Files          Files         `json:"files"`
 
-	Pod []PodObject `json:"pod"` // earlier releases omit it
+	Pod []PodObject `json:"pod"`
 }
 
 // Reading is the state of one named thing.
@@ -134,7 +133,7 @@ type Seal struct {
 type AuditDevice struct {
 	Path        string `json:"path"`
 	Error       string `json:"error"`
-	DiskFull    bool   `json:"disk_full"`   // the cause of Error; earlier releases omit it
+	DiskFull    bool   `json:"disk_full"`   // the cause of Error
 	Unconfirmed bool   `json:"unconfirmed"` // a write succeeds even if nothing receives it
 }
 
@@ -224,7 +223,7 @@ func (f Facts) requireLocalFacts(c *Check) (members []Member) {
 			c.addEffect("volume_unwritable", Unknown, "node_not_checked", rerun, "Node %s cannot be checked until its volume works", m.ID)
 		case m.Outdated:
 			c.addEffect("version_mismatch", Unknown, "node_not_checked", f.upgrade(m),
-				"Node %s cannot be checked, because it runs an earlier release", m.ID)
+				"Node %s cannot be checked, because its release is too old", m.ID)
 		default:
 			cause := "node_unreachable"
 			if m.Responds {

@@ -30,9 +30,6 @@ func (f Facts) checkFiles(c *Check, m Member) {
 	files := m.Local.Files
 	switch {
 	case m.Local.DataMissing: // has its own finding
-	case files == nil:
-		c.addEffect("version_mismatch", Unknown, "node_not_checked", f.upgrade(m),
-			"Node %s does not verify its files, because it runs an earlier release", m.ID)
 	case files.Forbidden != "":
 		c.add(Critical, "data_permissions", cmd.restorePermissions(m, files.Dir),
 			"Node %s may not come back, because it lacks permission to read or write %s", m.ID, files.Forbidden)
@@ -52,7 +49,7 @@ func withoutStartupAdvice(damage string) string {
 
 func (f Facts) oldestVerification() (age time.Duration) {
 	for _, m := range f.Members {
-		if m.Local != nil && m.Local.Files != nil {
+		if m.Local != nil {
 			age = max(age, m.Local.Files.Age)
 		}
 	}
@@ -60,7 +57,7 @@ func (f Facts) oldestVerification() (age time.Duration) {
 }
 
 func (f Facts) checkRepairs(c *Check, m Member) {
-	if files := m.Local.Files; files != nil && files.Repaired != "" && files.RepairAge < fileNewsAge {
+	if files := m.Local.Files; files.Repaired != "" && files.RepairAge < fileNewsAge {
 		c.add(Warning, "data_repaired",
 			"sudo dmesg --level=err,warn  # on that node's machine; replace a failing disk. This warning lasts a day, or until a restart",
 			"Node %s has repaired itself, but its disk may be failing. It found %s", m.ID, withoutStartupAdvice(files.Repaired))

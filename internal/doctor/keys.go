@@ -14,17 +14,8 @@ func (k Keys) describeShares() string {
 	return fmt.Sprintf("%d of the %d key shares", k.Threshold, k.Shares)
 }
 
-// findSeal returns a matching seal of any member. A seal that leads to this cluster is healthy on none of them.
+// findSeal returns a matching seal of any member.
 func (f Facts) findSeal(matches func(Seal) bool) (Seal, bool) {
-	return f.findReportedSeal(func(s Seal) bool {
-		if f.leadsToOwnCluster(s) {
-			s.Status = Critical
-		}
-		return matches(s)
-	})
-}
-
-func (f Facts) findReportedSeal(matches func(Seal) bool) (Seal, bool) {
 	for _, m := range f.Members {
 		if m.Local != nil {
 			if i := slices.IndexFunc(m.Local.Seals, matches); i >= 0 {

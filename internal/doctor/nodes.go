@@ -67,6 +67,9 @@ func (f Facts) adviseMoreNodes() string {
 func (f Facts) checkMember(c *Check, m Member, severity Status, quorumText string) {
 	cmd := f.commands()
 	switch {
+	case m.Outdated:
+		c.add(severity, "version_mismatch", f.upgrade(m), "Node %s is refused until you upgrade it, so %s", m.ID, quorumText)
+		return
 	case !m.Responds:
 		c.add(severity, "node_unreachable", f.adviseUnreachable(m), "Node %s is unreachable at %s, so %s", m.ID, m.Address, quorumText)
 		return
@@ -91,8 +94,6 @@ func (f Facts) checkMember(c *Check, m Member, severity Status, quorumText strin
 	}
 
 	switch active := f.active(); {
-	case m.Outdated:
-		c.add(Warning, "version_mismatch", f.upgrade(m), "Node %s runs an earlier release than the active node", m.ID)
 	case m.Local == nil:
 		c.add(Unknown, "node_not_checked", cmd.logs(m), "Node %s runs, but did not send the results of its own checks", m.ID)
 	case m.Version != active.Version:
@@ -157,9 +158,9 @@ func (m Member) defectCause() string {
 			return "disk_space"
 		}
 		return "audit_failing"
-	case l.Files != nil && l.Files.Forbidden != "":
+	case l.Files.Forbidden != "":
 		return "data_permissions"
-	case l.Files != nil && l.Files.Damage != "":
+	case l.Files.Damage != "":
 		return "data_damaged"
 	case m.hasFullDisk() && m.Fault.HasKind(health.DiskFull):
 		return "disk_space"

@@ -18,8 +18,7 @@ func TestOneCauseGivesOneFinding(t *testing.T) {
 	}{
 		{"node_unreachable", Power, Unknown, func(m *Member) { m.Responds, m.Local = false, nil }},
 		{"node_not_checked", Resources, Unknown, func(m *Member) { m.Local = nil }},
-		{"version_mismatch", Audit, Unknown, func(m *Member) { m.Outdated, m.Local = true, nil }},
-		{"version_mismatch", Power, Unknown, func(m *Member) { m.Version, m.Local.Files = "1", nil }},
+		{"version_mismatch", Audit, Unknown, func(m *Member) { m.Outdated, m.Responds, m.Local = true, false, nil }},
 		{"node_sealed", Audit, Unknown, func(m *Member) { m.Sealed = true }},
 		{"data_mismatch", Audit, Unknown, func(m *Member) { m.Data.Diverged = true }},
 		{"storage_missing", Nodes, Critical, func(m *Member) { m.Local.DataMissing = true }},

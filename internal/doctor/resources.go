@@ -52,16 +52,14 @@ func (f Facts) checkResources(c *Check) {
 
 // LeaseQuota is a lease count quota.
 type LeaseQuota struct {
-	Name        string
-	Leases      int64 // in use
-	Inheritable bool
+	Name   string
+	Leases int64 // in use
 }
 
 func (f Facts) checkQuotas(c *Check) {
 	for _, q := range f.FullQuotas {
-		// Earlier releases reset inheritable if a write omits it.
-		fix := fmt.Sprintf("vault write %s max_leases=%d inheritable=%t  # or revoke unused leases",
-			quote("sys/quotas/lease-count/"+q.Name), 2*q.Leases, q.Inheritable)
+		fix := fmt.Sprintf("vault write %s max_leases=%d  # or revoke unused leases",
+			quote("sys/quotas/lease-count/"+q.Name), 2*q.Leases)
 		c.add(Warning, "lease_quota_full", fix, "The lease count quota %q is full, so it refuses new tokens and leases", q.Name)
 	}
 }

@@ -60,7 +60,7 @@ func (f Facts) sealFaults(m Member) (faults []sealFault) {
 	hasDurableSeal := slices.ContainsFunc(m.Local.Seals, Seal.survivesPowerCut)
 	for _, s := range m.Local.Seals {
 		switch {
-		case f.leadsToOwnCluster(s):
+		case s.OwnCluster:
 			faults = append(faults, sealFault{sealOwnCluster, s.Name, ""})
 		case s.Status == Unknown:
 			faults = append(faults, sealFault{sealUnchecked, s.Name, ""})
@@ -78,12 +78,6 @@ func (f Facts) sealFaults(m Member) (faults []sealFault) {
 		return []sealFault{{kind: sealMissing}}
 	}
 	return faults
-}
-
-// leadsToOwnCluster takes any member's word for it, because nodes of earlier releases call such a seal healthy.
-func (f Facts) leadsToOwnCluster(s Seal) bool {
-	_, found := f.findReportedSeal(func(other Seal) bool { return other.OwnCluster && other.Name == s.Name })
-	return found
 }
 
 func (f Facts) reportSealFault(c *Check, fault sealFault, members []Member) {

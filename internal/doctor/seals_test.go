@@ -32,19 +32,9 @@ func TestSealFaultOnEveryNodeIsOneFinding(t *testing.T) {
 	}
 }
 
-func TestEarlierReleaseCannotVouchForItsOwnCluster(t *testing.T) {
-	f := healthy(3)
-	upgraded := &f.Members[0].Local.Seals[0]
-	upgraded.Status, upgraded.OwnCluster = Critical, true
-
-	if r := Evaluate(f); r.Check(Backup).Status == OK || len(r.Check(Power).Findings) != 1 {
-		t.Error(codes(r))
-	}
-}
-
 func TestForbiddenFileIsNotCalledDamaged(t *testing.T) {
 	f := healthy(3)
-	f.Members[1].Local.Files = &Files{Dir: "/data", Forbidden: "/data/raft", Damage: "permission denied"}
+	f.Members[1].Local.Files = Files{Dir: "/data", Forbidden: "/data/raft", Damage: "permission denied"}
 
 	if got := codes(Evaluate(f)); got != "critical data_permissions" {
 		t.Error(got)

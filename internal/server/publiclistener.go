@@ -2,7 +2,7 @@ package server
 
 import "fmt"
 
-// publicListener is a type of its own, so that an earlier release refuses to start. It would ignore a mere setting.
+// publicListener is the type of a listener that faces the internet.
 const publicListener = "public"
 
 func (l Listener) isPublic() bool { return l.PublicAddress != "" }

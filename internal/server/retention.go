@@ -28,8 +28,7 @@ func (c *Config) setMinRetention(f settings.Field) error {
 
 // minRetention returns snapshot_min_retention, or its default.
 //
-// The chart's recommended=true is recognized by its blocks, instead of writing the setting. So a new image protects the backups
-// under an earlier chart too, and an earlier image meets no setting that it does not know.
+// The chart's recommended=true does not write the setting, and is recognized by its blocks.
 func (c *Config) minRetention() time.Duration {
 	if c.SnapshotMinRetention != nil {
 		return *c.SnapshotMinRetention

@@ -9,5 +9,5 @@ type Epoch struct {
 // ReadIndex is how far a standby must have applied its leader's log before it serves a read.
 type ReadIndex struct {
 	Index uint64
-	Epoch Epoch // zero if the leader runs an earlier release
+	Epoch Epoch
 }

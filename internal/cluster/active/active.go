@@ -57,8 +57,7 @@ type Config struct {
 	Loading            loadedsnapshot.Config
 	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
-	APIAddr            string      // URL at which clients reach this node; "" if unknown
-	AllowNamespaceLog  func() bool // see namespace.NewForest
+	APIAddr            string // URL at which clients reach this node; "" if unknown
 	// EarliestTime is a date that has certainly passed.
 	EarliestTime time.Time
 	// IsClockChecked reports whether the other nodes have no objection to this node's clock. nil: there are none.
@@ -148,7 +147,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	s.Stale.Mounts, s.Stale.Events = s.mounts, s.bus
 	s.Gateway = gateway.New(gateway.Config{Store: c.Store, Mounts: deps.Mounts, Root: root, Leases: leases, Gate: &s.plugins.Gate, Logger: c.Logger, Audit: journal, Metrics: c.Metrics,
 		Quotas: deps.Quotas, Lockouts: deps.Lockouts, Factors: deps.Factors, LockoutDefaults: c.Lockout, Events: s.bus, Snapshot: s.loaded, Reads: s.Stale.Recorder, Standby: c.Standby,
-		AllowNamespaceLog: c.AllowNamespaceLog, Trial: c.Trial})
+		Trial: c.Trial})
 	if c.Standby {
 		return s, nil
 	}

@@ -36,10 +36,6 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		namespaces := gateway.NewNamespaceDeleter(s.Gateway, leases)
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
 	})
-	s.done.Go(func() { // in its own loop, because a member that runs an earlier release fails requests until then
-		flatten := func(ctx context.Context) (int, error) { return 0, s.Namespaces().Flatten(ctx, c.Store) }
-		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"store namespaces in the format of earlier releases": flatten})
-	})
 	s.done.Go(func() { // in its own loop, because rescheduling reads every lease
 		keeper := &clock.Keeper{Store: c.Store, Earliest: c.EarliestTime, Reschedule: s.Reschedule, Logger: c.Logger}
 		lease.Run(ctx, c.Logger.Named("sweep"), nil, map[string]lease.Job{"record the time": c.ifClockChecked(keeper.Update)})

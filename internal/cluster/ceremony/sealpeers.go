@@ -32,8 +32,6 @@ var sealsRoute = rpc.Route[sealProbe, probeResult]{
 	MaxRequest: maxProbeSize,
 }
 
-var errOldRelease = errors.New("it runs an older release, which does not support multiple seals")
-
 // sealProbe is a new set of seals, for a member to try. Its unseal key wraps a random value in place of the root key.
 // An empty probe asks only for the member's report.
 type sealProbe struct {
@@ -160,11 +158,6 @@ func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p
 
 func askPeer(ctx context.Context, m *member.Member, addr string, p sealProbe) (probeResult, error) {
 	result, err := sealsRoute.Call(ctx, m, addr, p)
-	if rpc.IsUnsupported(err) {
-		st, _ := m.FetchPeerState(ctx, addr) // without it, the version stays empty
-		result.Version, result.Sealed = st.Version, st.Sealed
-		return result, errOldRelease
-	}
 	if err != nil {
 		return result, err
 	}
@@ -202,11 +195,7 @@ func checkPeers(ctx context.Context, m *member.Member, p sealProbe, plan sealPla
 
 // checkCanUnseal decides whether the member could unseal after a power cut right after the commit.
 func (r peerResponse) checkCanUnseal(p sealProbe, plan sealPlan) (warnings []string, refusal string) {
-	switch {
-	case errors.Is(r.err, errOldRelease):
-		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.",
-			r.NodeID, r.Version)
-	case r.err != nil:
+	if r.err != nil {
 		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): "+
 			"start it, or remove it with \"vault operator raft remove-peer %[1]s\". "+
 			"The node only has to be running: it can stay sealed.", r.NodeID, r.err)

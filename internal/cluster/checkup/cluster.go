@@ -3,10 +3,12 @@ package checkup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/ceremony"
 	"github.com/strongroom/strongroom/internal/cluster/compare"
@@ -15,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/doctor"
-	"github.com/strongroom/strongroom/internal/observe/health"
 )
 
 // collectFacts gathers the facts of the whole cluster. The network checks run concurrently.
@@ -136,9 +137,10 @@ func isUnreadable(data *member.DataState) bool {
 	return data != nil && len(data.Digests) > 0 && data.Digests[0].Hash == ""
 }
 
-// askMember asks for the state first, because every release has it, and its short timeout finds a node that hangs.
+// askMember asks for the state first, because its short timeout finds a node that hangs.
 func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge time.Duration) {
 	st, err := m.FetchPeerState(ctx, d.Address)
+	d.Outdated = errors.Is(err, cluster.ErrOlderPeer)
 	if err != nil || st.NodeID != d.ID {
 		return
 	}
@@ -150,7 +152,6 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 	d.Fault = st.Fault
 
 	own, _ := m.Store.Digests()
-	d.Data.Compares = st.Data != nil
 	d.Data.Equal, _ = compare.Equal(own, st.Data)
 	d.Data.Diverged = st.Data != nil && st.Data.Diverged
 	d.Data.Forked = d.Data.Forked || st.IsForked()
@@ -158,16 +159,12 @@ func askMember(ctx context.Context, m *member.Member, d *doctor.Member, maxAge t
 
 	sent := time.Now()
 	resp, err := checkupRoute.WithQuery("max_age="+maxAge.String()).Call(ctx, m, d.Address, rpc.None{})
-	d.Outdated = rpc.IsUnsupported(err)
 	if err != nil {
 		return
 	}
 
 	d.ClockFault = resp.ClockFault
 	d.Fault = resp.Fault
-	if resp.Fault == nil && resp.StorageFault != "" {
-		d.Fault = &health.Fault{NodeID: d.ID, Message: resp.StorageFault}
-	}
 	if !d.Fault.IsVolumeDown() {
 		d.Local = &resp.Local
 	}

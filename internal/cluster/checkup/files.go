@@ -104,13 +104,13 @@ func (c *Collector) verifyFiles(ctx context.Context) error {
 	return m.Store.Verify(ctx)
 }
 
-func (c *Collector) checkFiles(ctx context.Context, m *member.Member, fresh bool) *doctor.Files {
+func (c *Collector) checkFiles(ctx context.Context, m *member.Member, fresh bool) doctor.Files {
 	dir, err := filepath.Abs(c.Files.Path())
 	if err != nil {
-		return &doctor.Files{Unverified: err.Error()}
+		return doctor.Files{Unverified: err.Error()}
 	}
 
-	files := &doctor.Files{Dir: dir, Forbidden: c.findForbiddenFile(checkAccess)}
+	files := doctor.Files{Dir: dir, Forbidden: c.findForbiddenFile(checkAccess)}
 	switch last := c.verifier.result(ctx, fresh); {
 	case last == nil:
 		files.Unverified = "the first pass is still running"

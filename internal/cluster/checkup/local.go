@@ -35,9 +35,8 @@ type response struct {
 	Received time.Time `json:"received"`
 	Sent     time.Time `json:"sent"`
 
-	Fault        *health.Fault `json:"fault"`
-	ClockFault   *health.Fault `json:"clock_fault"`
-	StorageFault string        `json:"storage_fault"` // the message of Fault; earlier releases know only this
+	Fault      *health.Fault `json:"fault"`
+	ClockFault *health.Fault `json:"clock_fault"`
 }
 
 // Serve responds on the cluster port, even while the node is sealed.
@@ -59,9 +58,6 @@ func (c *Collector) serveCheckup(ctx context.Context, req rpc.Request[rpc.None])
 		resp.Fault = c.Node.Fault()
 	}
 
-	if resp.Fault.IsStorage() {
-		resp.StorageFault = resp.Fault.Message
-	}
 	resp.ClockFault = c.Node.ClockFault()
 	resp.Sent = time.Now()
 	return resp, nil

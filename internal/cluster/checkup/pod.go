@@ -16,7 +16,7 @@ const kubeTimeout = 4 * time.Second
 // Pod is the pod that this node runs in.
 type Pod struct {
 	Namespace, Name string
-	Sources         string       // the chart's JSON list of Secrets and ConfigMaps; earlier charts have none
+	Sources         string       // the chart's JSON list of Secrets and ConfigMaps; may be empty
 	Client          *kube.Client // may be nil
 }
 

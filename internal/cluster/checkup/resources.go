@@ -45,7 +45,7 @@ func findFullQuotas(ctx context.Context, store storage.Store) (full []doctor.Lea
 			return nil, err
 		}
 		if count >= rule.MaxLeases {
-			full = append(full, doctor.LeaseQuota{Name: rule.Name, Leases: count, Inheritable: rule.Inheritable})
+			full = append(full, doctor.LeaseQuota{Name: rule.Name, Leases: count})
 		}
 	}
 	return full, nil

@@ -157,7 +157,7 @@ func (l *leading) advance(term, applied uint64, requested bool) (due bool) {
 }
 
 // askIfRejoined asks the leader for a comparison after this node has started, had no leader, or had its data replaced.
-// Because the node asks, an idle leader polls nobody, and an earlier release cannot cause markers.
+// Because the node asks, an idle leader polls nobody.
 func (c *Comparer) askIfRejoined(ctx context.Context, m *member.Member) {
 	id, addr, ok := m.Store.Leader()
 	if !ok || id == c.id {
@@ -169,9 +169,7 @@ func (c *Comparer) askIfRejoined(ctx context.Context, m *member.Member) {
 		return
 	}
 
-	_, err := compareRoute.Call(ctx, m, addr, rpc.None{})
-	earlierRelease := rpc.IsUnsupported(err) // a later leader compares after its election
-	if err == nil || earlierRelease {
+	if _, err := compareRoute.Call(ctx, m, addr, rpc.None{}); err == nil {
 		c.following = following{asked: true, replaced: replaced}
 	}
 }
@@ -259,7 +257,7 @@ func (p *polling) record(own raftstore.Digest, reports map[string]*member.DataSt
 	p.backoff = min(p.backoff+tick/2, maxBackoff)
 }
 
-// fetchReports returns the state of each member that responds. It is nil for an earlier release.
+// fetchReports returns the state of each member that responds.
 func fetchReports(ctx context.Context, m *member.Member) map[string]*member.DataState {
 	reports := map[string]*member.DataState{}
 	for id, st := range m.FetchPeerStates(ctx) {

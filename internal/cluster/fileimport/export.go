@@ -62,7 +62,6 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 		return err
 	}
 
-	var namespaces namespace.Flattener // so that every release can import the file
 	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
 		if !exportfile.IncludesKey(key) {
 			return nil
@@ -73,11 +72,6 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 			return err
 		}
 		defer clear(value)
-
-		value, keep, err := namespaces.Filter(key, value)
-		if !keep {
-			return err
-		}
 
 		owner := mounts[mountUUIDOf(key)]
 		return out.Put(key, value, owner.path, owner.engineType, s.readableValue(owner.engineType, key, value))

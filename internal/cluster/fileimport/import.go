@@ -19,10 +19,6 @@ import (
 func (s *Snapshots) Import(
 	ctx context.Context, session *active.Session, r io.Reader, token string, keys vaultstorage.Credentials, o storageimport.Options,
 ) (*mountimport.Report, error) {
-	if err := s.checkMembersCanMerge(ctx); err != nil {
-		return nil, err
-	}
-
 	file := bufio.NewReader(r)
 	head, _ := file.Peek(1)
 	if isExport := string(head) == "{"; isExport {
@@ -42,19 +38,6 @@ func (s *Snapshots) Import(
 	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)
 	return report, preventForwarding(AsRequestError(err))
-}
-
-// checkMembersCanMerge returns an error if a member runs a release that does not support atomic imports. That member would halt at
-// the Raft entry that commits the import. Members that are down cannot be checked. If an unchecked member runs such a release, it
-// halts at that entry until it is upgraded.
-func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
-	m := s.node.Member()
-	for _, peer := range m.OtherMembers() {
-		if state, err := m.FetchPeerState(ctx, peer.Address); err == nil && !state.Merges {
-			return engine.Invalidf("nothing was imported: the node %q runs an earlier release; upgrade all nodes first", peer.ID)
-		}
-	}
-	return nil
 }
 
 // AsRequestError converts err to an invalid-request error if the cause is the uploaded file, its seal or the unseal keys.

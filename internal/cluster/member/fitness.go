@@ -19,7 +19,7 @@ var FitnessRoute = rpc.Route[rpc.None, Fitness]{
 // ProbeTimeout is how long a node waits for its audit devices in that test.
 const ProbeTimeout = time.Second
 
-// Fitness is the response of FitnessRoute. Its zero value means unknown, as for a sealed node or an earlier release.
+// Fitness is the response of FitnessRoute. Its zero value means unknown, as for a sealed node.
 type Fitness struct {
 	Healthy bool   `json:"healthy"` // its storage works, and so does an audit device, if it has any
 	Fault   string `json:"fault"`

@@ -40,8 +40,7 @@ type leaderRecord struct {
 	ClusterAddr string    `json:"cluster_addr"`
 	Since       time.Time `json:"since"`
 
-	// Earlier releases omit these.
-	TracksReads  bool `json:"tracks_reads"`
+	TracksReads  bool `json:"tracks_reads"`  // always true; ca12fa1bb reads it
 	MarksChanges bool `json:"marks_changes"` // see package changes
 }
 
@@ -70,12 +69,6 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 		return fmt.Errorf("node: record leadership: %w", err)
 	}
 	return nil
-}
-
-// LeaderTrackedReads reports whether the last node that recorded its leadership tracked the reads of KV secrets.
-func LeaderTrackedReads(ctx context.Context, m *Member) (bool, error) {
-	rec, _, err := readCached(ctx, m, m.records.Load().leaders, LeaderPath)
-	return rec.TracksReads, err
 }
 
 // Leader returns the leader, if one is known. APIAddr and Since are empty until its record reaches this node.

@@ -29,11 +29,12 @@ type PeerState struct {
 	Leaving  bool   `json:"leaving"` // it must not be given leadership
 	Hostname string `json:"hostname"`
 	APIAddr  string `json:"api_addr"`
-	Address  string `json:"cluster_addr"` // as configured; earlier releases omit it
+	Address  string `json:"cluster_addr"` // as configured
 	Version  string `json:"version"`
-	Merges   bool   `json:"merges"` // it can apply the Raft entry of a merge
 
-	NamespaceLog bool `json:"namespace_log"` // it can read a namespace tree that is stored as a log
+	// These are always true. ca12fa1bb reads them.
+	Merges       bool `json:"merges"`
+	NamespaceLog bool `json:"namespace_log"`
 
 	LastContact time.Duration `json:"last_contact"` // since contact with the leader, in ns; negative: never
 	LastTerm    uint64        `json:"last_term"`
@@ -43,7 +44,6 @@ type PeerState struct {
 	Issuer string `json:"issuer"` // cluster.CA.ID
 	Trust  uint64 `json:"trust"`  // cluster.Trust.Version
 
-	// Earlier releases omit these.
 	Data               *DataState    `json:"data,omitempty"`
 	Fault              *health.Fault `json:"fault,omitempty"`
 	LeadsWithoutQuorum bool          `json:"leads_without_quorum,omitempty"`
@@ -75,7 +75,7 @@ func (m *Member) DataState() *DataState {
 	}
 }
 
-// IsForked reports whether the node knows that it has another history than its leader. Earlier releases do not say.
+// IsForked reports whether the node knows that it has another history than its leader.
 func (p PeerState) IsForked() bool { return p.Data != nil && p.Data.Forked }
 
 // Stats returns the fields that autopilot needs.

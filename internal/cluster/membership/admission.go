@@ -130,7 +130,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err := c.Check(answer); err != nil {
 		return nil, a.refuseAnswer(err)
 	}
-	if answer.Trial != m.Port.Trial() { // an earlier release ignores Challenge.Trial
+	if answer.Trial != m.Port.Trial() {
 		return nil, ErrTrialMismatch
 	}
 

@@ -107,14 +107,14 @@ func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
 		return nil
 	case len(accepted) > 0:
 		return fmt.Errorf("it has %s, and no leader has updated it yet. "+
-			"Check that a majority of the nodes is running, and that all run this release", self.Address)
+			"Check that a majority of the nodes is running", self.Address)
 	}
-	return fmt.Errorf("it has %s, and no other member accepts the change at its listed address. Start or upgrade the other nodes. "+
+	return fmt.Errorf("it has %s, and no other member accepts the change at its listed address. Start the other nodes. "+
 		"If all of their addresses changed too, list the new ones in raft/peers.json on every node, as for a lost quorum", self.Address)
 }
 
 // announce sends this node's address to the nodes at addrs. It returns the responses of those that accepted it, and one refusal,
-// if there is any. Unreachable nodes and earlier releases do neither.
+// if there is any. Unreachable nodes do neither.
 func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []string) (accepted []addressResponse, refusal error) {
 	responses := make([]addressResponse, len(addrs))
 	errs := make([]error, len(addrs))

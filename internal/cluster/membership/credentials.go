@@ -15,7 +15,7 @@ import (
 const (
 	// maxCertAge is the age at which a node's certificate is renewed.
 	maxCertAge = 180 * 24 * time.Hour
-	// maxFutureDate is how far in the future earlier releases accept a certificate's creation.
+	// maxFutureDate is how far in the future a certificate's creation may be. Beyond that, its age would never get it renewed.
 	maxFutureDate = time.Hour
 	// misdatedPause follows a renewal in which the leader's clock disagreed with this node's.
 	misdatedPause = time.Hour

@@ -121,7 +121,7 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	}
 
 	if l.Self {
-		// Its successor may run an earlier release, which would remove this node.
+		// A refusal after the transfer would still change the data that clients see.
 		if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
 			return err
 		}

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -67,8 +66,6 @@ type Membership struct {
 	config      Config
 	credentials *credentials
 	wake        chan struct{} // wakes RunMaintenance
-
-	logSuspendedAt atomic.Pointer[time.Time] // see SuspendNamespaceLog
 }
 
 func New(node Node, c Config) *Membership {
@@ -121,7 +118,7 @@ func (m *Membership) state(self *member.Member) member.PeerState {
 	out.LeadsWithoutQuorum = self.LeadsWithoutQuorum()
 	out.Data = self.DataState()
 	if out.Data.Diverged || m.Roster.node.IsClockOutvoted() {
-		out.Leaving = true // earlier releases understand this too
+		out.Leaving = true
 	}
 
 	stats := self.Store.Stats()

@@ -90,7 +90,7 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	}
 
 	if id == r.id {
-		// A refusal after the transfer would still change the data that clients see, and an earlier release refuses nothing.
+		// A refusal after the transfer would still change the data that clients see.
 		if err := checkUndisputed(m, m.FetchPeerStates(ctx)); err != nil {
 			return err
 		}

@@ -6,11 +6,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/founding"
-	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-func TestDowngradeAndRestoreRestartTracking(t *testing.T) {
+func TestRestoreRestartsTracking(t *testing.T) {
 	ctx := t.Context()
 	noError := func(err error) {
 		t.Helper()
@@ -34,7 +33,6 @@ func TestDowngradeAndRestoreRestartTracking(t *testing.T) {
 		restarts bool
 	}{
 		{"failover", n.endSession, false},
-		{"downgrade", func() { put(m.Store, member.LeaderPath, `{"node_id":"a"}`); n.endSession() }, true},
 		{"restore", func() { noError(n.ReplaceState(ctx, m, func() error { return nil })) }, true},
 	} {
 		put(m.Barrier, "core/kv-tracking", `{}`)

@@ -216,7 +216,6 @@ func New(config Config) *Node {
 	n.kvReads = peerapi.NewKVReads(n, n.logger)
 	n.config.Session.Reads = n.kvReads.Recorder
 	n.config.Session.IsClockChecked = n.isClockChecked
-	n.config.Session.AllowNamespaceLog = n.Membership.AllowsNamespaceLog
 	n.config.Session.Loading.Dir = files.Path()
 	n.config.Session.Loading.Decrypt = func(key string, box []byte) ([]byte, error) { return n.Member().Barrier.Decrypt(key, box) }
 	n.config.Session.Scratch = func() (active.StagingStore, error) { return stage.OpenScratch(files.Path()) }
@@ -283,6 +282,13 @@ func (n *Node) Start(forwarded http.Handler) error {
 		if err := stage.RemoveLeftovers(n.config.files().Path()); err != nil { // now that this process has locked the directory
 			return err
 		}
+	}
+	hasMajority, err := n.checkPeerReleases(n.ctx) // before the node can unseal, or pass a readiness probe
+	if err != nil {
+		return err
+	}
+	if !hasMajority {
+		n.Go(n.exitIfPeersAreOlder)
 	}
 	waits, err := n.InPlace.Start()
 	if err != nil {
@@ -433,9 +439,7 @@ func (n *Node) OpenMember(identity *cluster.Identity) (*member.Member, error) {
 		peerapi.AuditScan{Node: n}.Serve(mux)
 		n.kvReads.Serve(mux)
 		n.emergency.Serve(mux)
-		for _, step := range []shutdownStep{flattenStep(n), backupStep(n)} {
-			step.route().Handle(mux, step.serve)
-		}
+		finalBackupRoute.Handle(mux, n.serveFinalBackup)
 		if n.config.History != nil {
 			n.history.Serve(mux)
 		}

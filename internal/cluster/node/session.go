@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/internal/request/stale"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -147,9 +146,6 @@ func (n *Node) beginSession(ctx context.Context, m *member.Member) error {
 
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	if err := restartTrackingAfterDowngrade(ctx, m); err != nil {
-		return err
-	}
 	if err := n.recordLeadership(ctx, m); err != nil {
 		return err
 	}
@@ -253,16 +249,4 @@ func (n *Node) SessionConfig(store storage.Store, standby bool) active.Config {
 	c := n.config.Session
 	c.Store, c.Standby = store, standby
 	return c
-}
-
-// restartTrackingAfterDowngrade must run before this node replaces the previous leader's record.
-func restartTrackingAfterDowngrade(ctx context.Context, m *member.Member) error {
-	tracked, err := member.LeaderTrackedReads(ctx, m)
-	if err != nil {
-		return err
-	}
-	if tracked {
-		return nil
-	}
-	return stale.RestartTracking(ctx, m.Barrier)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
-	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -20,8 +19,6 @@ const (
 	finalBackupTimeout = 10 * time.Second
 	// activeNodeTimeout lets a node that has just taken over become active.
 	activeNodeTimeout = 2 * time.Second
-	// flattenTimeout leaves most of finalBackupTimeout for the backup.
-	flattenTimeout = 3 * time.Second
 )
 
 var (
@@ -44,7 +41,6 @@ func (n *Node) Drain(stopServing func()) {
 
 	var err error
 	if m := n.Member(); m != nil && !n.Membership.Departure.Removed() {
-		n.flattenNamespaces(ctx, m) // first, so that earlier releases can restore the backup too
 		err = n.backUpBeforeStopping(ctx, m)
 	}
 
@@ -65,27 +61,6 @@ func (n *Node) Drain(stopServing func()) {
 	}
 }
 
-// flattenNamespaces converts a large tree to the format of earlier releases, because this node may restart with one.
-func (n *Node) flattenNamespaces(ctx context.Context, m *member.Member) {
-	if !namespace.MayGetLog(ctx, m.Store) {
-		return
-	}
-
-	err := errNoActiveNode
-	if !sealedAndAlone(m) {
-		flattenCtx, cancel := context.WithTimeout(ctx, flattenTimeout)
-		defer cancel()
-		err = flattenStep(n).run(flattenCtx, m)
-	}
-
-	found, readErr := namespace.HasLog(ctx, m.Store)
-	mayHaveLog := found || readErr != nil
-	if err != nil && mayHaveLog {
-		n.logger.Warn("earlier releases may be unable to read this node's namespaces; before a downgrade, start and unseal this release, "+
-			"and stop it while the cluster has an active node", "error", err)
-	}
-}
-
 func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error {
 	if n.config.Session.Trial {
 		return nil
@@ -101,7 +76,7 @@ func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error
 	}
 
 	if !sealedAndAlone(m) {
-		return backupStep(n).run(ctx, m)
+		return n.runFinalBackup(ctx, m)
 	}
 	if n.sealedWithPending.Load() {
 		return errNoActiveNode
@@ -111,34 +86,17 @@ func (n *Node) backUpBeforeStopping(ctx context.Context, m *member.Member) error
 
 func sealedAndAlone(m *member.Member) bool { return m.Barrier.Sealed() && len(m.OtherMembers()) == 0 }
 
-// shutdownStep is work that the active node does for a node that is stopping, which may be itself.
-type shutdownStep struct {
-	node    *Node
-	path    string // on the cluster port
-	perform func(context.Context, Session) error
+// finalBackupRoute asks the active node to back up the pending changes, for a standby that is stopping.
+var finalBackupRoute = rpc.Route[rpc.None, rpc.None]{
+	Method:  http.MethodPost,
+	Path:    "/cluster/v1/final-backup",
+	Timeout: finalBackupTimeout,
 }
 
-func backupStep(n *Node) shutdownStep {
-	return shutdownStep{n, "/cluster/v1/final-backup", func(ctx context.Context, s Session) error {
-		return s.FlushBackups(ctx)
-	}}
-}
-
-func flattenStep(n *Node) shutdownStep {
-	return shutdownStep{n, "/cluster/v1/flatten-namespaces", func(ctx context.Context, s Session) error {
-		n.Membership.SuspendNamespaceLog()
-		return s.Namespaces().FlattenNow(ctx, n.Member().Barrier)
-	}}
-}
-
-func (step shutdownStep) route() rpc.Route[rpc.None, rpc.None] {
-	return rpc.Route[rpc.None, rpc.None]{Method: http.MethodPost, Path: step.path, Timeout: finalBackupTimeout}
-}
-
-func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
+func (n *Node) runFinalBackup(ctx context.Context, m *member.Member) error {
 	deadline := time.Now().Add(activeNodeTimeout)
 	for {
-		err := step.attempt(ctx, m)
+		err := n.tryFinalBackup(ctx, m)
 		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) {
 			return err
 		}
@@ -149,9 +107,9 @@ func (step shutdownStep) run(ctx context.Context, m *member.Member) error {
 	}
 }
 
-func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
-	if s := step.node.Session(); s != nil {
-		return step.perform(ctx, s)
+func (n *Node) tryFinalBackup(ctx context.Context, m *member.Member) error {
+	if s := n.Session(); s != nil {
+		return s.FlushBackups(ctx)
 	}
 
 	leader, ok := m.Leader()
@@ -159,7 +117,7 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 		return errNoActiveNode
 	}
 
-	_, err := step.route().Call(ctx, m, leader.ClusterAddr, rpc.None{})
+	_, err := finalBackupRoute.Call(ctx, m, leader.ClusterAddr, rpc.None{})
 	if err == nil {
 		return nil
 	}
@@ -174,14 +132,14 @@ func (step shutdownStep) attempt(ctx context.Context, m *member.Member) error {
 	return fmt.Errorf("%w: %w", errNoActiveNode, err)
 }
 
-// serve responds to a stopping standby once the step has finished.
-func (step shutdownStep) serve(ctx context.Context, _ rpc.Request[rpc.None]) (rpc.None, error) {
-	s := step.node.Session()
+// serveFinalBackup responds once the backup has finished.
+func (n *Node) serveFinalBackup(ctx context.Context, _ rpc.Request[rpc.None]) (rpc.None, error) {
+	s := n.Session()
 	if s == nil {
 		return rpc.None{}, storage.ErrNotLeader
 	}
 
-	if err := step.perform(ctx, s); err != nil {
+	if err := s.FlushBackups(ctx); err != nil {
 		return rpc.None{}, rpc.Error(http.StatusBadGateway, err.Error())
 	}
 	return rpc.None{}, nil

@@ -39,7 +39,6 @@ func TestRoutesKeepTheirWireForm(t *testing.T) {
 		{"POST", "vote", "", "200 [] "},
 		{"POST", "leave", "", "503" + text},
 		{"POST", "final-backup", "", "503" + text},
-		{"POST", "flatten-namespaces", "", "503" + text},
 		{"POST", "address", "x", "503" + text + "this node is starting, or is the sender"},
 		{"POST", "unseal", "x", "403" + text},
 		{"POST", "seals", object(1 << 20), "200" + json + "{"},

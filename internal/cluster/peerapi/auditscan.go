@@ -72,8 +72,6 @@ func (a AuditScan) ScanAudit(ctx context.Context, id string, r audit.ScanRequest
 	switch {
 	case err == nil:
 		return scan
-	case rpc.IsUnsupported(err):
-		return audit.Scan{Failure: audit.Unsupported}
 	case rpc.Status(err) == 0 && ctx.Err() != nil:
 		return audit.Scan{Failure: audit.TimedOut}
 	}

@@ -162,17 +162,8 @@ func (h History) fetchSamples(ctx context.Context, m *member.Member, peer raftst
 	}
 
 	resp, err := route.Call(ctx, m, peer.Address, rpc.None{})
-	if rpc.IsUnsupported(err) {
-		return history.Unsupported
-	}
 	if err != nil || resp.NodeID != peer.ID { // another node may have taken over the address
 		return history.Unreachable
-	}
-
-	if resp.LastIndex == 0 { // an earlier release
-		if st, err := m.FetchPeerState(ctx, peer.Address); err == nil && st.NodeID == peer.ID {
-			resp.LastIndex = st.LastIndex
-		}
 	}
 
 	copies.Add(peer.ID, resp.Series)
@@ -190,7 +181,7 @@ func (h History) restore(ctx context.Context, m *member.Member, peer raftstore.S
 
 		series, err := historyCopyRoute.WithQuery("node="+url.QueryEscape(s.ID)).Call(ctx, m, peer.Address, rpc.None{})
 		if err != nil {
-			return rpc.IsUnsupported(err) // an earlier release has no copies to fetch
+			return false
 		}
 
 		if s.ID == h.NodeID {

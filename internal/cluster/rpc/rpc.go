@@ -136,6 +136,3 @@ func Status(err error) int {
 	}
 	return 0
 }
-
-// IsUnsupported reports whether the peer runs an earlier release, which lacks the route.
-func IsUnsupported(err error) bool { return Status(err) == http.StatusNotFound }

@@ -179,7 +179,7 @@ func (p *Peers) checkPod(who, want pod, member raftstore.Server) error {
 // unsealRequest is what a sealed node sends.
 type unsealRequest struct {
 	Token     string `json:"token"`
-	MultiSeal bool   `json:"multiseal"` // its release supports several seals
+	MultiSeal bool   `json:"multiseal"` // always true; ca12fa1bb reads it
 }
 
 func readUnsealRequest(body io.Reader) (unsealRequest, error) {

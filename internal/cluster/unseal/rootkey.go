@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/reads"
 	"github.com/strongroom/strongroom/internal/cluster/rpc"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
-	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
@@ -101,16 +100,6 @@ func (s *rootKeyServer) releaseRootKey(ctx context.Context, id string, body io.R
 	}
 	if _, ok := m.FindMember(id); !ok {
 		return nil, pod{}, refuseUnseal("%q was removed from the cluster", id)
-	}
-
-	// An older release cannot update the copies of the unseal key. After its rekey, the new key shares would not unseal.
-	c, _, err := m.Seal()
-	if err != nil {
-		return nil, pod{}, err
-	}
-	if c.Type == seal.Multi && !request.MultiSeal {
-		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. "+
-			"To downgrade the cluster instead, first switch it back to a single seal", id)
 	}
 
 	root, err := m.Barrier.RootKey(ctx)

@@ -101,7 +101,7 @@ type inventory struct {
 	records, damagedCount int
 	damaged               []string
 	tree                  []namespace.Namespace
-	flattener             namespace.Flattener
+	treeRecords           namespace.TreeRecords
 	counts                map[string]*Namespace    // by namespace ID
 	mounts                map[string][]mount.Entry // by namespace ID
 	folders               map[mountFolder]int
@@ -110,19 +110,24 @@ type inventory struct {
 type mountFolder struct{ uuid, name string }
 
 func newInventory() *inventory {
-	return &inventory{counts: map[string]*Namespace{}, mounts: map[string][]mount.Entry{}, folders: map[mountFolder]int{}}
+	return &inventory{
+		treeRecords: namespace.TreeRecords{},
+		counts:      map[string]*Namespace{},
+		mounts:      map[string][]mount.Entry{},
+		folders:     map[mountFolder]int{},
+	}
 }
 
 // add counts a decrypted record. It fails if the record is a table that does not parse.
 func (v *inventory) add(key string, value []byte) error {
-	value, keep, err := v.flattener.Filter(key, value)
-	if !keep {
+	isTree := v.treeRecords.Add(key, value)
+	if key == namespace.Key { // keys are sorted, so its log came first
+		var err error
+		v.tree, err = v.treeRecords.Namespaces()
 		return err
 	}
-
-	if key == namespace.Key {
-		tree := struct{ Namespaces *[]namespace.Namespace }{&v.tree} // decodes into v.tree
-		return json.Unmarshal(value, &tree)
+	if isTree {
+		return nil
 	}
 
 	area, id, rest := splitKey(key)

@@ -2,7 +2,6 @@ package namespace
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"sync/atomic"
 
@@ -11,14 +10,13 @@ import (
 
 // Forest caches the tree of one store. Safe for concurrent use.
 type Forest struct {
-	allowLog func() bool
 	cached   atomic.Pointer[Tree]
 	updating sync.Mutex // so that concurrent requests decode a change only once
 }
 
-// NewForest returns an empty cache. allowLog reports whether all members can read a log; nil means that they cannot.
-func NewForest(allowLog func() bool) *Forest {
-	f := &Forest{allowLog: allowLog}
+// NewForest returns an empty cache.
+func NewForest() *Forest {
+	f := &Forest{}
 	f.cached.Store(emptyTree(f))
 	return f
 }
@@ -86,48 +84,10 @@ func (f *Forest) Load(ctx context.Context, tx *storage.Tx) (*Tree, error) {
 	return t, tx.Expect(Key, version)
 }
 
-// Load is Forest.Load without a cache. A change to its result is stored as a single value.
-func Load(ctx context.Context, tx *storage.Tx) (*Tree, error) { return NewForest(nil).Load(ctx, tx) }
+// Load is Forest.Load without a cache.
+func Load(ctx context.Context, tx *storage.Tx) (*Tree, error) { return NewForest().Load(ctx, tx) }
 
 // Reload calls Load on the Forest that t came from.
 func (t *Tree) Reload(ctx context.Context, tx *storage.Tx) (*Tree, error) {
 	return t.forest.Load(ctx, tx)
-}
-
-// Flatten replaces a log that is no longer allowed with a single value.
-func (f *Forest) Flatten(ctx context.Context, store storage.Store) error {
-	t, _, err := f.Tree(ctx, store)
-	if err != nil {
-		return err
-	}
-	if t.log.Length == 0 || t.wantsLog() {
-		return nil
-	}
-	return f.FlattenNow(ctx, store)
-}
-
-// FlattenNow stores the tree as a single value. Disallow the log first. It writes even if there is no log,
-// so that a change in flight conflicts instead of starting one.
-func (f *Forest) FlattenNow(ctx context.Context, store storage.Store) error {
-	triedCommit := false
-	return storage.Retry(ctx, func() error {
-		tx := storage.Begin(store)
-		t, err := f.Load(ctx, tx)
-		if err != nil {
-			return err
-		}
-		if triedCommit && t.log.Length == 0 { // the write that won has the same effect
-			return nil
-		}
-
-		if t.log.Length == 0 {
-			tx.MarkRoutine()
-		}
-		if err := errors.Join(deleteLog(ctx, tx), storage.PutJSON(tx, Key, t.asEntry())); err != nil {
-			return err
-		}
-
-		triedCommit = true
-		return tx.Commit(ctx)
-	})
 }

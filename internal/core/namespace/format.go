@@ -39,7 +39,7 @@ type position struct {
 
 // head is the value of Key while the tree is a log.
 type head struct {
-	// Guard is a string where earlier releases expect an array. They fail to decode it, instead of seeing an empty tree.
+	// Guard is a string where the single value has an array, which tells the two forms apart.
 	Guard string `json:"namespaces"`
 	position
 }
@@ -125,9 +125,9 @@ func (t *Tree) asEntry() entry {
 }
 
 // wantsLog reports whether changes to t go to a log. A tree near the size limit of a batch stays a single value,
-// so that it never grows too large to become one again.
+// so that it never grows too large to compact.
 func (t *Tree) wantsLog() bool {
-	return t.byID.count > logThreshold && t.size < storage.MaxBatch/2 && t.forest.allowLog != nil && t.forest.allowLog()
+	return t.byID.count > logThreshold && t.size < storage.MaxBatch/2
 }
 
 // save stores a change to t, which must have been loaded in tx. A transaction can save only one change.
@@ -167,19 +167,4 @@ func deleteLog(ctx context.Context, tx *storage.Tx) error {
 		tx.Delete(key)
 	}
 	return nil
-}
-
-// HasLog reports whether the tree is stored as a log, which earlier releases cannot read. It decrypts nothing.
-func HasLog(ctx context.Context, store storage.Store) (bool, error) {
-	for _, err := range store.Keys(ctx, logPrefix, "") {
-		return err == nil, err
-	}
-	return false, nil
-}
-
-// MayGetLog reports whether the tree has a log or may get one soon, even if store lags behind the leader. It decrypts nothing.
-func MayGetLog(ctx context.Context, store storage.Store) bool {
-	const nearThreshold = logThreshold / 2
-	records, err := storage.Begin(store).View(recordPrefix).List(ctx, "", "", nearThreshold)
-	return err != nil || len(records) == nearThreshold
 }

@@ -47,15 +47,14 @@ func totalAlloc() int {
 
 type fixture struct {
 	*testing.T
-	store    *spyStore
-	active   *Forest
-	allowLog bool
+	store  *spyStore
+	active *Forest
 }
 
 // newFixture stores the namespaces prefix0, prefix1 and so on as a single value.
 func newFixture(t *testing.T, prefix string, count int) *fixture {
-	f := &fixture{T: t, store: &spyStore{Store: storage.NewMem()}, allowLog: true}
-	f.active = NewForest(func() bool { return f.allowLog })
+	f := &fixture{T: t, store: &spyStore{Store: storage.NewMem()}}
+	f.active = NewForest()
 	var all entry
 	for i := range count {
 		all.Namespaces = append(all.Namespaces, Namespace{ID: fmt.Sprintf("%05d", i), Path: fmt.Sprint(prefix, i, "/")})
@@ -92,20 +91,18 @@ func (f *fixture) read(forest *Forest) *Tree {
 	return tree
 }
 
-// wantLog checks the stored form, and that an earlier release's decoder fails exactly if there is a log.
 func (f *fixture) wantLog(want bool) {
 	f.Helper()
-	got, err := HasLog(f.Context(), f.store)
+	entries, err := storage.Begin(f.store).View(logPrefix).List(f.Context(), "", "", 1)
 	f.check(err)
-	_, err = storage.GetJSON(f.Context(), f.store, Key, &struct{ Namespaces []Namespace }{})
-	if got != want || (err != nil) != want {
-		f.Fatalf("has a log: %v, want %v; an earlier release gets the error %v", got, want, err)
+	if got := len(entries) > 0; got != want {
+		f.Fatalf("has a log: %v, want %v", got, want)
 	}
 }
 
 func TestCostOfCreateIsConstant(t *testing.T) {
 	cost := func(count int) (stored, allocated int) {
-		f, standby := newFixture(t, "n", count), NewForest(nil)
+		f, standby := newFixture(t, "n", count), NewForest()
 		f.create("first")
 		f.read(f.active)
 		f.read(standby)
@@ -123,16 +120,15 @@ func TestCostOfCreateIsConstant(t *testing.T) {
 	}
 }
 
-// Readers that lag by any number of changes see every change, across compactions and conversions. Their older trees stay intact.
+// Readers that lag by any number of changes see every change, across compactions. Their older trees stay intact.
 func TestReadersFollowChanges(t *testing.T) {
 	f := newFixture(t, "n", 300)
-	readers := map[int]*Forest{1: NewForest(nil), 7: NewForest(nil), 61: NewForest(nil)}
+	readers := map[int]*Forest{1: NewForest(), 7: NewForest(), 61: NewForest()}
 	want := map[string]Namespace{}
 	for _, n := range f.read(f.active).asEntry().Namespaces {
 		want[n.ID] = n
 	}
 	for i := range 250 {
-		f.allowLog = i%100 < 95
 		n := want[fmt.Sprintf("%05d", i/4)]
 		n.Locked, n.Deleting = i%4 == 0, i%4 == 2
 		var change entry
@@ -144,7 +140,7 @@ func TestReadersFollowChanges(t *testing.T) {
 		old := f.read(readers[1])
 		before := old.asEntry()
 		f.change(func(tree *Tree, tx *storage.Tx) error { return tree.save(t.Context(), tx, change) })
-		f.wantLog(f.allowLog)
+		f.wantLog(true)
 		for every, reader := range readers {
 			if i%every != 0 {
 				continue
@@ -170,26 +166,25 @@ func TestSmallAndHugeTreesStaySingleValues(t *testing.T) {
 	}
 }
 
-func TestFlattenDuringRead(t *testing.T) {
+func TestCompactionDuringRead(t *testing.T) {
 	f := newFixture(t, "n", 300)
 	f.create("a")
 	f.create("b")
-	flatten := func() {
-		err := f.active.Flatten(t.Context(), f.store)
-		f.check(err)
+
+	created := 302
+	f.store.beforeEntry = func() {
+		for ; f.read(f.active).log.Length > 1; created++ {
+			f.create(fmt.Sprint("new", created))
+		}
 	}
-	flatten()
-	f.wantLog(true)
-	f.allowLog, f.store.beforeEntry = false, flatten
-	if got := f.read(NewForest(nil)).byID.count; got != 302 {
-		t.Errorf("%d namespaces", got)
+	if got := f.read(NewForest()).byID.count; got != created || created == 302 {
+		t.Errorf("%d namespaces, want %d", got, created)
 	}
-	f.wantLog(false)
 }
 
 // After a rollback, the log can regain its length with other entries.
 func TestCacheAfterRollback(t *testing.T) {
-	f, standby := newFixture(t, "n", 300), NewForest(nil)
+	f, standby := newFixture(t, "n", 300), NewForest()
 	f.create("a")
 	saved, err := f.store.Get(t.Context(), Key)
 	f.check(err)
@@ -217,36 +212,22 @@ func TestConcurrentCreatesConflict(t *testing.T) {
 }
 
 func TestLogForm(t *testing.T) {
-	const (
-		valid = `{"namespaces":"log","last":"C","length":3}`
-		want  = `{"namespaces":[{"id":"root","path":"","locked":true},{"id":"A1b2C","path":"a/"}]}`
-	)
-	f := Flattener{map[string][]byte{
+	const valid = `{"namespaces":"log","last":"C","length":3}`
+	want := []Namespace{{ID: RootID, Locked: true}, {ID: "A1b2C", Path: "a/"}}
+	records := TreeRecords{
 		"core/namespace/log/A": []byte(`{"namespaces":[{"id":"A1b2C","path":"a/"},{"id":"zZ9yY","path":"b/","deleting":true}]}`),
 		"core/namespace/log/B": []byte(`{"namespaces":null,"removed":"zZ9yY","previous":"A"}`),
 		"core/namespace/log/C": []byte(`{"namespaces":[{"id":"root","path":"","locked":true}],"previous":"B"}`),
-	}}
-	if got, _, err := f.Filter(Key, []byte(valid)); string(got) != want {
-		t.Errorf("got %s, %v", got, err)
+	}
+	records.Add(Key, []byte(valid))
+	if got, err := records.Namespaces(); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, %v", got, err)
 	}
 	for _, damaged := range []head{{"log", position{"C", 2}}, {"log", position{"C", 4}}, {"log", position{"C", 0}}, {"log", position{"D", 1}}, {"log", position{}}, {"other", position{"C", 3}}} {
 		value, _ := json.Marshal(damaged)
-		if got, _, err := f.Filter(Key, value); err == nil {
-			t.Errorf("%s decodes to %s", value, got)
+		records.Add(Key, value)
+		if got, err := records.Namespaces(); err == nil {
+			t.Errorf("%s decodes to %v", value, got)
 		}
-	}
-}
-
-func TestChangeInFlightCannotStartALogAfterFlattenNow(t *testing.T) {
-	f := newFixture(t, "n", 300)
-	tx := storage.Begin(f.store)
-	tree, err := f.active.Load(t.Context(), tx)
-	f.check(err)
-	_, _, err = tree.Create(t.Context(), tx, tree.Root(), "late", nil)
-	f.check(err)
-	f.allowLog = false
-	f.check(f.active.FlattenNow(t.Context(), f.store))
-	if err := tx.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
-		t.Errorf("got %v, want a conflict", err)
 	}
 }

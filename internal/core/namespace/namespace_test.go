@@ -26,7 +26,7 @@ func grow(t testing.TB, store storage.Store, paths ...string) *Tree {
 			t.Fatal(err)
 		}
 	}
-	tree, _, err := NewForest(nil).Tree(t.Context(), store)
+	tree, _, err := NewForest().Tree(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,6 @@ const (
 	Unreachable Reason = "unreachable"
 	TimedOut    Reason = "timeout"
 	Sealed      Reason = "sealed"
-	Unsupported Reason = "unsupported"
 	NotReady    Reason = "not_ready"
 	noDevice    Reason = "no_device"
 	unreadable  Reason = "unreadable"
@@ -44,7 +43,6 @@ var explanations = map[Reason]string{
 	Unreachable: "it is unreachable",
 	TimedOut:    "it did not respond in time",
 	Sealed:      "it is sealed",
-	Unsupported: "it runs an older release; upgrade it, or search at its own address from the root namespace",
 	NotReady:    "it is not ready to serve requests; search again",
 	noDevice:    "it has no matching audit device that writes to a file without log_raw",
 	unreadable:  "it cannot read its audit file",
@@ -118,7 +116,7 @@ func (j *Journal) Scan(ctx context.Context, tx *storage.Tx, r ScanRequest) (Scan
 	s, err := k.devices.scan(ctx, r.Query)
 	j.logScanError(err)
 
-	for i, match := range s.Matches { // the other node may run an earlier release
+	for i, match := range s.Matches { // before they leave this node
 		s.Matches[i].Record, err = censor(match.Record, r.Query.Scope != nil)
 		if err != nil {
 			return Scan{}, err
@@ -213,9 +211,6 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 			default:
 				scans[i] = j.Peers.ScanAudit(ctx, id, ScanRequest{nodeQuery, proof(id)})
 			}
-			if q.Scope != nil && !scans[i].Scoped { // the matches may include other tenants' records
-				scans[i] = Scan{Failure: cmp.Or(scans[i].Failure, Unsupported)}
-			}
 		}
 
 		at, nanos, isDeferred := parseDeferred(states[id])
@@ -234,7 +229,7 @@ func (j *Journal) searchNodes(ctx context.Context, local *Devices, proof func(id
 	p := &Page{Node: self, Records: mergeScans(scans, q.Limit), Missing: []MissingNode{}, Starts: []LogStart{}, Searched: []string{}}
 	p.summarize(ids, scans, q.Scope != nil)
 
-	for i, record := range p.Records { // a peer may run an earlier release
+	for i, record := range p.Records {
 		p.Records[i], err = censor(record, q.Scope != nil)
 		if err != nil {
 			return nil, fmt.Errorf("audit: search: %w", err)
@@ -263,7 +258,7 @@ func (j *Journal) startCursor(q Query) (c cursor, err error) {
 	c = cursor{}
 	initial := ""
 	if q.Cursor != "" {
-		c, err = parseCursor(q.Cursor, j.log.options.Node)
+		c, err = parseCursor(q.Cursor)
 		if err != nil {
 			return nil, err
 		}

@@ -149,20 +149,6 @@ func TestClusterSearchNamesBrokenFiles(t *testing.T) {
 	}
 }
 
-func TestClusterSearchContinuesAnOldCursor(t *testing.T) {
-	c := newTestCluster(t, "a", "b")
-	c.add(t, 0, 1, "first", "")
-	info, err := os.Stat(c.files[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.add(t, 0, 2, "second", "")
-	got, p := c.all(t, Query{Cursor: fmt.Sprintf("%x-%x", identity(info), info.Size())})
-	if !slices.Equal(got, []string{"first"}) || len(p.Missing) != 1 || p.Missing[0].Reason != notIncluded {
-		t.Errorf("%v, missing %v", got, p.Missing)
-	}
-}
-
 func TestScanNeedsProof(t *testing.T) {
 	c := newTestCluster(t, "a", "b")
 	if s := c.ScanAudit(t.Context(), "1", ScanRequest{}); s.Failure != Unreachable {
@@ -236,16 +222,6 @@ func TestSearchSaysWhereLogsBegin(t *testing.T) {
 	}
 	p := c.page(t, Query{From: time.Unix(120, 0)})
 	if len(p.Missing) != 0 || len(p.Starts) != 3 || !strings.Contains(p.Starts[0].Message, "00:03:00Z") || !strings.Contains(p.Starts[2].Message, "empty") {
-		t.Errorf("%+v", p)
-	}
-}
-
-func TestScopedSearchFailsClosed(t *testing.T) {
-	c := newTestCluster(t, "a", "ignores the scope")
-	c.onScan = func(r *ScanRequest) { r.Query.Scope = nil }
-	c.add(t, 0, 1, "without a namespace", "")
-	c.add(t, 1, 1, "", "")
-	if p := c.page(t, Query{Scope: &Scope{}}); len(p.Records) != 0 || len(p.Missing) != 1 || p.Scanned != 0 {
 		t.Errorf("%+v", p)
 	}
 }

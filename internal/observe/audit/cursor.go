@@ -26,12 +26,7 @@ func (c cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// parseCursor also accepts the cursor of earlier releases, which is a position on the node self.
-func parseCursor(text, self string) (cursor, error) {
-	if _, err := parsePosition(text); err == nil {
-		return cursor{self: text}, nil
-	}
-
+func parseCursor(text string) (cursor, error) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return nil, errCursor

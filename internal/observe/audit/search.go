@@ -59,7 +59,7 @@ type Scan struct {
 	Matches []hit    `json:"matches"`
 	End     progress `json:"end"`    // its Time is that of the last record read
 	More    bool     `json:"more"`   // there may be matches before End
-	Scoped  bool     `json:"scoped"` // the node applied Query.Scope
+	Scoped  bool     `json:"scoped"` // the node applied Query.Scope; ca12fa1bb reads it
 	Short   bool     `json:"short"`  // the file begins at End, which is after Query.From
 
 	deferred func() // if set, the node has not been asked yet, and this replaces the Scan with its response
@@ -173,7 +173,7 @@ func (s *Scan) read(ctx context.Context, f *os.File, q Query, prefix string) err
 		if err != nil {
 			return err
 		}
-		if from.file != s.File && from.file != identity(info) || from.offset > s.Start { // earlier releases used the inode
+		if from.file != s.File || from.offset > s.Start {
 			return errRotated
 		}
 		s.Start = from.offset

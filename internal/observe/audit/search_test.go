@@ -189,8 +189,8 @@ func FuzzCursor(f *testing.F) {
 		if err == nil && (p.String() != text || p.offset < 0) {
 			t.Errorf("%q is %+v", text, p)
 		}
-		if c, err := parseCursor(text, "a"); err == nil {
-			if again, err := parseCursor(c.String(), "b"); err != nil || !maps.Equal(c, again) {
+		if c, err := parseCursor(text); err == nil {
+			if again, err := parseCursor(c.String()); err != nil || !maps.Equal(c, again) {
 				t.Errorf("%q is %v, and then %v: %v", text, c, again, err)
 			}
 		}

@@ -25,7 +25,7 @@ const (
 	ClockWrong    Kind = "clock_wrong"
 )
 
-// Problem describes the kind in a clause. The CLI of c61b628d searches for those about full disks, damage and a refused leader.
+// Problem describes the kind in a clause.
 func (k Kind) Problem() string {
 	switch k {
 	case DiskFull:

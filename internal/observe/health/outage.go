@@ -36,7 +36,7 @@ func (o Outage) AddTo(h http.Header) {
 	h.Set(OutageHeader, string(value))
 }
 
-// OutageIn returns the Outage in a response's headers. Earlier releases send none.
+// OutageIn returns the Outage in a response's headers.
 func OutageIn(h http.Header) (o Outage, found bool) {
 	if err := json.Unmarshal([]byte(h.Get(OutageHeader)), &o); err != nil {
 		return Outage{}, false

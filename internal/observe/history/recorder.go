@@ -50,7 +50,7 @@ type Leases struct {
 type Series struct {
 	Now       int64    `json:"now"`                  // the node's clock, in Unix milliseconds
 	Samples   []Sample `json:"samples"`              // oldest first
-	LastIndex uint64   `json:"last_index,omitempty"` // of its Raft log; earlier releases omit it
+	LastIndex uint64   `json:"last_index,omitempty"` // of its Raft log
 }
 
 // Recorder counts the requests of one node and keeps its samples. Safe for concurrent use.

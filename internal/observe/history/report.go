@@ -15,7 +15,6 @@ const (
 	Standby     = "standby"
 	Sealed      = "sealed"
 	Unreachable = "unreachable"
-	Unsupported = "unsupported" // it runs a release that keeps no history
 )
 
 // Report is the last hour of a cluster. Each list has one value for each interval, oldest first; null means no data.
@@ -36,7 +35,7 @@ type Report struct {
 // NodeReport is one member's part of a Report.
 type NodeReport struct {
 	ID       string    `json:"node_id"`
-	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The node's current state. \"unsupported\" means that the node runs a release that keeps no metrics history."`
+	State    string    `json:"state" enum:"active,standby,sealed,unreachable" help:"The node's current state."`
 	Requests []*uint64 `json:"requests" help:"Requests that clients sent to this node."`
 	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries by which this node lagged behind. While it was unreachable, this counts from the last index that it reported. Null while it was active, or if no index is known."`
 }

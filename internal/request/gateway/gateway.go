@@ -46,8 +46,6 @@ type Config struct {
 	Snapshot        *loadedsnapshot.Slot // for requests that name a loaded snapshot
 	Reads           *stale.Recorder      // of KV secrets
 
-	AllowNamespaceLog func() bool // see namespace.NewForest
-
 	// Standby makes the gateway serve reads from this node's state. Other requests fail with storage.ErrNotLeader, without effect.
 	Standby bool
 	// Trial makes responses explain trial mode. Package egress enforces it.
@@ -75,7 +73,7 @@ type Gateway struct {
 const listingsKept = 8 << 20
 
 func New(c Config) *Gateway {
-	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root, c.AllowNamespaceLog), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
+	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
 	g.trial = c.Trial
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
 	g.logins = &logins{factors: cmp.Or(c.Factors, mfa.NewGuard()), guard: c.Lockouts, defaults: c.LockoutDefaults, logger: c.Logger}

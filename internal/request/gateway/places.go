@@ -28,8 +28,8 @@ type places struct {
 	realms *storage.Cache[*call.Realm] // of the other namespaces
 }
 
-func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm, allowLog func() bool) *places {
-	return &places{store: store, mounts: mounts, forest: namespace.NewForest(allowLog), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
+func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm) *places {
+	return &places{store: store, mounts: mounts, forest: namespace.NewForest(), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
 }
 
 // Namespaces returns the gateway's cache of the namespace tree.

@@ -171,7 +171,7 @@ func (s *Slot) unpackEntry(e *entry, r io.Reader) error {
 		return err
 	}
 
-	e.store = &Snapshot{Store: opened, Namespaces: namespace.NewForest(nil)}
+	e.store = &Snapshot{Store: opened, Namespaces: namespace.NewForest()}
 	e.status.Status = Ready
 	e.status.ClusterID = meta.ClusterID
 	e.status.TakenAt = meta.Created.UTC().Format(time.RFC3339)

@@ -114,7 +114,7 @@ func TestHistoryCountsEachRequestOnceOnAnyNode(t *testing.T) {
 
 func TestHistoryNamesMissingNodes(t *testing.T) {
 	t.Parallel()
-	peers, shares, root := three(t, withHistory)
+	peers, _, root := three(t, withHistory)
 	awaitNodes(peers[1], root, "n0 active 0 gap, n1 standby 0 0, n2 standby 0 0")
 
 	peers[2].want(204, "", "PUT", "sys/seal", root, "")
@@ -131,11 +131,6 @@ func TestHistoryNamesMissingNodes(t *testing.T) {
 	poll.Until(t, "n2 is unreachable", func() bool {
 		return strings.HasPrefix(nodeSummary(readHistory(peers[1], root)), "n0 active 0 gap, n1 standby 0 0, n2 unreachable gap ")
 	})
-
-	peers[2].config.History = nil // like an older release, it lacks the route on the cluster port
-	peers[2].start()
-	peers[2].unseal(shares)
-	awaitNodes(peers[1], root, "n0 active 0 gap, n1 standby 0 0, n2 unsupported gap 0")
 }
 
 // Nobody reads the history before the node dies.

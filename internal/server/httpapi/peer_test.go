@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
-	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -230,41 +228,4 @@ func TestPeerUnsealRemoved(t *testing.T) {
 	if !sealed(victim) || strings.Count(log.String(), "sending the root key") != handed {
 		t.Error("a removed member was given the root key")
 	}
-}
-
-// An older release would lose the copies of the unseal key in a rekey.
-func TestPeersDoNotUnsealAnOlderReleaseWithSeveralSeals(t *testing.T) {
-	t.Parallel()
-	peers, shares, root, _, _ := peerCluster(t)
-	asker := peers[2]
-	byPeers := asker.config.Unseal
-	askAsOlderRelease := func(code int, text string) {
-		t.Helper()
-		poll.Until(t, "a response with "+text, func() bool {
-			m := asker.node.Member()
-			addr := m.OtherMembers()[0].Address
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+addr+"/cluster/v1/unseal", strings.NewReader(`{"token":"token-of-vault-2"}`))
-			if err != nil {
-				t.Fatal(err)
-			}
-			resp, err := m.PeerTransport(addr).RoundTrip(req)
-			if err != nil {
-				return false
-			}
-			defer resp.Body.Close()
-			body, _ := io.ReadAll(resp.Body)
-			return resp.StatusCode == code && strings.Contains(string(body), text)
-		})
-	}
-	askAsOlderRelease(200, "")
-
-	h := &holders{t: t, peers: peers, shares: shares, root: root}
-	h.reload(newStaticSeal(t, "a"), keyShares)
-	h.approve(h.plan("add a, keep shamir").Nonce, 200, `"complete":true`)
-	askAsOlderRelease(403, "runs an older release")
-
-	asker.stop()
-	asker.config.Unseal = byPeers
-	asker.start()
-	poll.Until(t, "this release to be unsealed by its peers", func() bool { return !sealed(asker) })
 }

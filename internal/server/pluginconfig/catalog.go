@@ -9,7 +9,7 @@ import (
 )
 
 // Catalog builds the plugin catalog from the secret, auth and database blocks. An invalid block is skipped
-// with a warning, because earlier releases started despite it.
+// with a warning, so that it cannot keep a server from starting.
 func (p *Settings) Catalog(d *settings.Decoder, isBuiltin func(catalog.ID) bool) catalog.Catalog {
 	c := catalog.Catalog{Directory: p.Directory, TempDir: p.tempDir, File: p.file}
 	for i := range p.blocks {

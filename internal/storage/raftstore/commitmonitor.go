@@ -17,7 +17,7 @@ import (
 const (
 	// reportMaxAge is how long a silent follower counts as one that can write.
 	reportMaxAge = 3 * time.Second
-	// commitLimit is how long a leader waits for a commit if no follower reports a cause, as earlier releases do not.
+	// commitLimit is how long a leader waits for a commit if no follower reports a cause.
 	commitLimit = 2 * hangLimit
 )
 

@@ -79,7 +79,7 @@ func (h *home) export(s *state) (io.ReadCloser, int64, error) {
 	}
 	r.sent = h.sending.begin()
 
-	// A restore may need this very follower to finish or abort. An earlier release rejects such a stream, and Raft tries again.
+	// A restore may need this very follower to finish or abort.
 	staged, err := r.includeStaged()
 	if err != nil {
 		return nil, 0, errors.Join(err, r.Close())

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Earlier releases ignore both names.
 const (
 	verdictName = "verdict"
 	savedPrefix = "mismatch-"

@@ -8,8 +8,7 @@ import (
 // storedConfig is Config without its methods.
 type storedConfig Config
 
-// MarshalJSON stores Copies inside "sealed". Earlier releases drop unknown fields when they rekey,
-// so with a separate field they would destroy every copy of the unseal key.
+// MarshalJSON stores Copies inside "sealed".
 func (c Config) MarshalJSON() ([]byte, error) {
 	if c.Type == Multi {
 		var err error

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRecommendedChartAcceptsTheAdvisedSeal(t *testing.T) {
-	report := doctor.Evaluate(doctor.Facts{Namespace: "vault", Recommended: "vault", Members: []doctor.Member{{Active: true, Local: &doctor.Local{Files: new(doctor.Files)}}}})
+	report := doctor.Evaluate(doctor.Facts{Namespace: "vault", Recommended: "vault", Members: []doctor.Member{{Active: true, Local: &doctor.Local{}}}})
 	fix := report.Check(doctor.Power).Findings[0].Fix
 	seals := regexp.MustCompile(`'server.seals=(.*"file://(.*)/UNSEAL_KEY".*)'`).FindStringSubmatch(fix)
 	if seals == nil {

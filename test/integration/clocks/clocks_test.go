@@ -34,7 +34,6 @@ func TestWrongClocks(t *testing.T) {
 	run("sealed nodes do not stop a steady clock", three, sealedNodesAreBehind)
 	run("a small setback ends no valid token", one, smallSetback)
 	run("an earlier release outvotes a leader", []string{server, released, released}, earlierReleaseOutvotes)
-	run("an earlier release starts after a correction", three, func(s *site) { downgradeAfterCorrection(s, released) })
 	run("expired tokens stay expired", three, expiredTokensStayExpired)
 	run("a token may expire during an outage", one, tokenExpiresDuringOutage)
 	run("deleted versions stay deleted", one, deletedVersionsStayDeleted)
@@ -157,34 +156,6 @@ func earlierReleaseOutvotes(s *site) {
 	if len(before.Data.Trusted) != 1 || !slices.Equal(before.Data.Trusted, after.Data.Trusted) {
 		s.t.Errorf("the trusted CAs were %v, and are %v", before.Data.Trusted, after.Data.Trusted)
 	}
-}
-
-// downgradeAfterCorrection needs certificates with the right date, because earlier releases check it.
-func downgradeAfterCorrection(s *site, released string) {
-	awaitCA := func(offset time.Duration) {
-		poll.Within(s.t, poll.Timeout, func() error {
-			var ca struct {
-				Data struct {
-					Phase string
-					Made  time.Time
-				}
-			}
-			s.decode(s.get(s.leader(), "sys/storage/raft/cluster-ca"), &ca)
-			if ca.Data.Phase != "idle" || (time.Until(ca.Data.Made)-offset).Abs() > day {
-				return fmt.Errorf("the CA is %+v", ca.Data)
-			}
-			return nil
-		})
-	}
-
-	s.setClocks(2 * year)
-	awaitCA(2 * year)
-	s.reboot(0)
-	awaitCA(0)
-
-	s.programs[1] = released
-	s.reboot(0)
-	s.await(s.Nodes[1], "secret/data/app", "kept")
 }
 
 func expiredTokensStayExpired(s *site) {

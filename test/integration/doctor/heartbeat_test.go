@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
@@ -124,22 +122,4 @@ seal "shamir" {}
 	s.sh("vault operator raft snapshot backup offsite")
 	m.awaitPing(s)
 	s.hidesMonitorURL()
-}
-
-func TestEarlierReleasesIgnoreTheHeartbeat(t *testing.T) {
-	t.Parallel()
-	for _, release := range []string{"e0fdd71", "96dfe09b", "b1d21557"} {
-		t.Run(release, func(t *testing.T) {
-			binary := former.Release(t, release)
-			c := cluster.NewWith(t, cluster.Options{Config: newMonitor(t).block(), Log: "trace", Wrap: func(_ int, command []string) []string {
-				return append([]string{binary}, command[1:]...)
-			}})
-
-			log, err := os.ReadFile(c.Nodes[0].Log())
-			must(t, err)
-			if !strings.Contains(string(log), "field heartbeat") || strings.Contains(string(log), monitorSecret) {
-				t.Errorf("want a warning without the URL:\n%s", log)
-			}
-		})
-	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/doctor"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
@@ -43,20 +42,6 @@ func TestLostNodes(t *testing.T) {
 	s.Nodes[1].Kill()
 	s.on(2).finds(doctor.Nodes, doctor.Critical, "no_leader", "quorum")
 	s.finds(doctor.Nodes, doctor.Unknown, "not_checked", "connection refused")
-}
-
-func TestNodeOfEarlierRelease(t *testing.T) {
-	t.Parallel()
-	old := former.Release(t, former.First)
-	s := start(t, cluster.Options{Nodes: 3, Wrap: func(i int, command []string) []string {
-		if i == 2 {
-			return append([]string{old}, command[1:]...)
-		}
-		return command
-	}})
-	s.on(2).finds(doctor.Nodes, doctor.Unknown, "not_checked", "upgrade")
-	s.finds(doctor.Nodes, doctor.Warning, "version_mismatch", "vault-2")
-	s.affects(doctor.Audit, doctor.Unknown, "version_mismatch")
 }
 
 func TestReportNeedsGrant(t *testing.T) {

@@ -121,7 +121,6 @@ func rollBack(o *owner, c *choice) {
 	if to.clusterID != o.clusterID { // otherwise production keeps its record of the changes that it undoes
 		recordFork(o)
 	}
-	recordOldReceipts(o)
 	if !forced {
 		retireWriters(o, production)
 	}
@@ -404,7 +403,6 @@ func loseAllDisks(o *owner, c *choice) {
 // restoreCluster reports whether the owner had to name a snapshot.
 func restoreCluster(o *owner, s *schedule) (refused bool) {
 	named := s.named()
-	recordOldReceipts(o)
 	refused = restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket)
 	for _, other := range o.schedules {
 		if isAutomatic := !refused && !isRestoredByName(o, s); other != s || !isAutomatic {

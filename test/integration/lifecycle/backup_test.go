@@ -120,8 +120,6 @@ type storedSnapshot struct {
 	writer  string // the cluster ID, and the writer ID of docs/format/bucket.md
 	index   uint64
 	content []byte
-
-	hasOldReceipt bool // an earlier release wrote it, so it lists no changes
 }
 
 // snapshots reads what is in the schedule's bucket or directory, whoever wrote it.
@@ -135,7 +133,7 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 			names, read = s.site.bucket.Keys(), s.site.bucket.Object
 		}
 		for _, name := range names {
-			// An upload counts once it has a receipt. Earlier releases wrote neither receipts nor IDs to directories.
+			// An upload counts once it has a receipt.
 			receipt := name + ".json"
 			if !slices.Contains(names, receipt) {
 				receipt = strings.TrimSuffix(name, ".snap") + ".newest.snap.json"
@@ -144,7 +142,6 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 			if path.Ext(name) != ".snap" || unverified {
 				continue
 			}
-			hasOldReceipt := !bytes.Contains(read(receipt), []byte(`"changes"`))
 			content, name := read(name), path.Base(name)
 			meta, _, err := snapshot.State(bytes.NewReader(content))
 			if err != nil {
@@ -154,7 +151,7 @@ func (s *schedule) snapshots() map[string]storedSnapshot {
 			if parts := strings.Split(name, "_"); len(parts) > 2 {
 				writer += " " + parts[2]
 			}
-			found[name] = storedSnapshot{name, writer, meta.Index, content, hasOldReceipt}
+			found[name] = storedSnapshot{name, writer, meta.Index, content}
 		}
 		return nil
 	})

@@ -149,7 +149,7 @@ func checkPrunesNothing(o *owner, do func()) {
 	}
 }
 
-// awaitValidCertificates waits until an earlier release could start, which checks the dates in node-identity.pem.
+// awaitValidCertificates waits until no certificate in node-identity.pem is from the future.
 func awaitValidCertificates(o *owner) {
 	o.site.await("invariant 14: the cluster port's certificates must get the right date", func() error {
 		for _, m := range o.nodes {

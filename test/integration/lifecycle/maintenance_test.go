@@ -112,12 +112,6 @@ func downgradeAndUpgrade(o *owner, c *choice) {
 
 	o.logf("    upgrade")
 	installBinary(o, o.site.binary, o.standbysFirst())
-
-	// That release's receipts have one index for each earlier writer, which may be that of the other schedule.
-	for _, s := range o.schedules {
-		mayLackProof := len(o.schedules) > 1 && len(s.heads()) > 1
-		s.forked = s.forked || mayLackProof
-	}
 }
 
 func installBinary(o *owner, binary string, nodes []*machine) {

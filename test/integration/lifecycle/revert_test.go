@@ -104,8 +104,6 @@ func revertAllVolumes(o *owner, c *choice) {
 		}
 	}
 
-	recordOldReceipts(o)
-
 	first := len(o.nodes)
 	if majorityFirst {
 		first = o.quorum()

@@ -27,15 +27,6 @@ func recordFork(o *owner) {
 	}
 }
 
-// recordOldReceipts is for a cluster that gets a new writer. An earlier release's receipt may not prove that it has all changes.
-func recordOldReceipts(o *owner) {
-	for _, s := range o.schedules {
-		for _, head := range s.heads() {
-			s.forked = s.forked || head.hasOldReceipt
-		}
-	}
-}
-
 // heads returns the newest snapshot of each writer.
 func (s *schedule) heads() map[string]storedSnapshot {
 	heads := map[string]storedSnapshot{}

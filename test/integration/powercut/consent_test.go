@@ -4,11 +4,7 @@ package powercut_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -66,56 +62,9 @@ func (s *site) rekey(m *machine) {
 	s.shares = rekey.Keys[:2]
 }
 
-// A running server of the first release can be given a snapshot with several seals. Its rekey must keep their copies.
-func TestRekeyByThePreviousRelease(t *testing.T) {
-	t.Parallel()
-	released := former.Release(t, former.First)
-	static := func(*machine) string {
-		return fmt.Sprintf("seal \"static\" {\n  current_key_id = \"1\"\n  current_key = %q\n}\n", strings.Repeat("ab", 32))
-	}
-	several := func(m *machine) string { return static(m) + tpmAndShares("")(m) }
-	s := newReadySite(t, 1, static)
-	m, dir := s.machines[0], t.TempDir()
-	snapshot := func(action, name string) {
-		s.vault(m, "operator", "raft", "snapshot", action, filepath.Join(dir, name))
-	}
-	restart := func(binary string, stanzas seals) {
-		s.powerOff(m)
-		m.binary = binary
-		s.configure(stanzas, m)
-		s.powerOn(m)
-	}
-	oneSeal := filepath.Join(dir, "disk")
-	s.powerOff(m)
-	s.must(exec.CommandContext(t.Context(), "cp", "-a", m.Data, oneSeal).Run())
-	s.powerOn(m)
-	s.serves(m)
-	s.reload(several, "socket")
-	s.applySeals()
-	snapshot("save", "several")
-	s.powerOff(m)
-	s.must(errors.Join(os.RemoveAll(m.Data), os.Rename(oneSeal, m.Data)))
-	s.written--
-
-	m.binary = released
-	s.configure(static, m)
-	s.powerOn(m)
-	s.serves(m)
-	snapshot("restore", "several")
-	s.serves(m)
-	s.rekey(m)
-
-	restart("", several)
-	s.serves(m)
-	s.rekey(m)
-	restart("", sharesOnly)
-	s.unseal(m)
-	s.serves(m)
-}
-
 func TestReleasedShamirClusterAddsTPM(t *testing.T) {
 	t.Parallel()
-	released := former.Release(t, former.First)
+	released := former.Release(t, former.Commit)
 	s := newSite(t, 3, sharesOnly)
 	all := s.machines
 	run := func(binary string) {

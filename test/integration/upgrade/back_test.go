@@ -1,51 +1,24 @@
 //go:build integration
 
-// Package downgrade_test runs earlier releases beside and after the current server. It builds them from the history.
-package downgrade_test
+package upgrade_test
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
-// An owner can roll back: the newest and the first release open this version's data, and this version opens what they added.
+// An owner can roll back: the previous release opens this version's data, and this version opens what it added.
 func TestWayBack(t *testing.T) {
-	program := ""
-	c := cluster.NewWith(t, cluster.Options{Wrap: func(_ int, command []string) []string {
-		if program != "" {
-			command[0] = program
-		}
-		return command
-	}})
-	if err := c.Ready(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	n := c.Nodes[0]
+	c := newMixedCluster(t, current)
 	vault := func(args ...string) string {
 		t.Helper()
-		cmd := c.Vault(t.Context(), n, args...)
-		cmd.Env = append(cmd.Env, "VAULT_TOKEN="+c.Keys.Root)
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v: %v\n%s\n%s", args, err, out, n.Tail())
-		}
-		return strings.TrimSpace(string(out))
-	}
-	runs := func(release string) {
-		t.Helper()
-		program = release
-		if err := errors.Join(n.Terminate(), n.Restart(t.Context()), c.Unseal(context.WithoutCancel(t.Context()), n)); err != nil {
-			t.Fatalf("%v\n%s", err, n.Tail())
-		}
+		return c.vault("", args...)
 	}
 	for _, args := range []string{"secrets enable -version=2 kv", "secrets enable transit", "secrets enable pki", "auth enable userpass", "auth enable approle",
 		"write -f transit/keys/k", "write pki/root/generate/internal common_name=example.com", "write auth/userpass/users/ann password=pass token_policies=app",
@@ -75,15 +48,13 @@ func TestWayBack(t *testing.T) {
 		}
 	}
 
-	for _, release := range []string{former.Commit, former.First} {
-		runs(former.Release(t, release))
-		check()
-		vault("kv", "put", "kv/old", "by="+release)
+	c.install(0, former.Release(t, former.Commit))
+	check()
+	vault("kv", "put", "kv/old", "by=release")
 
-		runs("")
-		check()
-		if got := vault("kv", "get", "-field=by", "kv/old"); got != release {
-			t.Errorf("the secret that %s wrote is %q", release, got)
-		}
+	c.install(0, current)
+	check()
+	if got := vault("kv", "get", "-field=by", "kv/old"); got != "release" {
+		t.Errorf("the secret that the release wrote is %q", got)
 	}
 }

@@ -1,0 +1,167 @@
+//go:build integration
+
+package upgrade_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/timing"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/former"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+)
+
+const refusal = "upgrade through ca12fa1bb, or stop all nodes"
+
+// load writes secrets through every node.
+type load struct {
+	c    *mixedCluster
+	stop func()
+
+	mu           sync.Mutex
+	acknowledged []string
+}
+
+func startLoad(c *mixedCluster) *load {
+	const maxWrites = 20_000 // for each node
+
+	c.vault("secrets enable kv")
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var writers sync.WaitGroup
+	l := &load{c: c, stop: func() { cancel(); writers.Wait() }}
+	c.t.Cleanup(l.stop)
+
+	for _, n := range c.Nodes {
+		client := c.client(n).Logical()
+		writers.Go(func() {
+			for i := 0; i < maxWrites && timing.Sleep(ctx, 10*time.Millisecond); i++ {
+				name := fmt.Sprint(n.Name, "-", i)
+				if _, err := client.WriteWithContext(ctx, "kv/"+name, map[string]any{"v": name}); err != nil {
+					continue
+				}
+
+				l.mu.Lock()
+				l.acknowledged = append(l.acknowledged, name)
+				l.mu.Unlock()
+			}
+		})
+	}
+	return l
+}
+
+func (l *load) writesThrough(n *cluster.Node) (count int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, name := range l.acknowledged {
+		if strings.HasPrefix(name, n.Name+"-") {
+			count++
+		}
+	}
+	return count
+}
+
+// awaitWrites waits until each of the nodes has acknowledged more writes.
+func (l *load) awaitWrites(nodes ...*cluster.Node) {
+	l.c.t.Helper()
+	for _, n := range nodes {
+		before := l.writesThrough(n)
+		poll.Until(l.c.t, n.Name+" accepts writes", func() bool { return l.writesThrough(n) >= before+10 })
+	}
+}
+
+// wantNothingLost stops the load, and reads each acknowledged write from every node.
+func (l *load) wantNothingLost() {
+	l.stop()
+	for _, n := range l.c.Nodes {
+		client := l.c.client(n).Logical()
+		for _, name := range l.acknowledged {
+			secret, err := client.Read("kv/" + name)
+			l.c.must(err)
+			if secret == nil || secret.Data["v"] != name {
+				l.c.t.Fatalf("%s has lost %s", n.Name, name)
+			}
+		}
+	}
+	l.c.t.Logf("all nodes have the %d acknowledged writes", len(l.acknowledged))
+}
+
+// The active node goes first, so that each release leads the other. The namespaces are enough for a log.
+func TestRollingUpgradeUnderLoad(t *testing.T) {
+	released := former.Release(t, former.Commit)
+	c := &namespaceCluster{mixedCluster: newMixedCluster(t, released, released, released)}
+	c.change(300)
+	load := startLoad(c.mixedCluster)
+
+	for c.binaries[0] != current || c.binaries[1] != current || c.binaries[2] != current {
+		next := slices.Index(c.Nodes, c.active())
+		if c.binaries[next] == current {
+			next = slices.Index(c.binaries, released)
+		}
+
+		c.install(next, current)
+		load.awaitWrites(c.Nodes...)
+		c.must(c.AwaitVoters(t.Context(), 3))
+		c.change(1)
+		poll.Within(t, poll.Timeout, c.check)
+	}
+
+	load.wantNothingLost()
+}
+
+func TestOlderPeersAreRefused(t *testing.T) {
+	older := former.Release(t, "c61b628d")
+	c := newMixedCluster(t, older, older, older)
+	load := startLoad(c)
+	first, rest := c.Nodes[0], c.Nodes[1:]
+	refusals := func() int {
+		log, err := os.ReadFile(first.Log())
+		c.must(err)
+		return strings.Count(string(log), "this node cannot run beside node")
+	}
+
+	t.Log("the first upgraded node exits, and the others keep serving")
+	err := c.restart(0, current)
+	if err == nil || !strings.Contains(err.Error(), refusal) || refusals() != 1 {
+		t.Fatalf("got %v, want a refusal\n%s", err, first.Tail())
+	}
+	first.Kill()
+	load.awaitWrites(rest...)
+
+	t.Log("it also exits if it reaches them only after its start")
+	c.must(rest[0].Pause(), rest[1].Pause())
+	c.must(c.restart(0, current))
+	c.must(rest[0].Resume(), rest[1].Resume())
+	poll.Until(t, "the node has exited", func() bool { return !first.Running() && refusals() == 2 })
+	first.Kill()
+	load.awaitWrites(rest...)
+
+	t.Log("the node rejoins with the release that the message names")
+	c.install(0, former.Release(t, former.Commit))
+	load.awaitWrites(c.Nodes...)
+
+	t.Log("after all nodes have stopped, the upgraded ones serve, and refuse the one that was forgotten")
+	for _, n := range c.Nodes {
+		c.must(n.Terminate())
+	}
+	c.must(c.restart(0, current), c.restart(1, current))
+	c.must(c.Unseal(t.Context(), c.Nodes[0]), c.Unseal(t.Context(), c.Nodes[1]))
+	c.must(c.restart(2, older))
+	poll.Until(t, "the doctor names the older node", func() bool {
+		report, _ := c.client(first).Logical().Read("sys/doctor")
+		return report != nil && strings.Contains(fmt.Sprint(report.Data), "Node vault-2 is refused until you upgrade it")
+	})
+	c.install(1, current) // it has a majority, so the older node does not stop it
+	load.awaitWrites(c.Nodes[:2]...)
+
+	c.install(2, current)
+	load.awaitWrites(c.Nodes...)
+	load.wantNothingLost()
+}
