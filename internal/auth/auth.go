@@ -36,29 +36,18 @@ type Token struct {
 	Legacy param.OldNames `json:"legacy,omitempty"`
 }
 
-// storedToken is the stored form of a Token. Earlier releases compare "policies" with a token's at each renewal, so it is in lower case.
-type storedToken struct {
-	Shows
-	Written []string `json:"written_policies,omitempty"` // the policies as the caller spelled them, if that differs
-}
-
-// MarshalJSON returns the stored form.
-func (t Token) MarshalJSON() ([]byte, error) {
-	s := storedToken{Shows: Shows(t)}
-	if folded := FoldPolicies(t.Policies); !slices.Equal(folded, t.Policies) {
-		s.Policies, s.Written = folded, t.Policies
-	}
-	return json.Marshal(s)
-}
-
-// UnmarshalJSON reads the stored form.
+// UnmarshalJSON reads the stored form. Older records have "policies" in lower case, and the caller's spelling in "written_policies".
 func (t *Token) UnmarshalJSON(b []byte) error {
-	s := storedToken{Shows: Shows(*t)}
-	if err := json.Unmarshal(b, &s); err != nil {
+	stored := struct {
+		*Shows
+		Written []string `json:"written_policies"`
+	}{Shows: (*Shows)(t)}
+	if err := json.Unmarshal(b, &stored); err != nil {
 		return err
 	}
-	if *t = Token(s.Shows); s.Written != nil {
-		t.Policies = s.Written
+
+	if stored.Written != nil {
+		t.Policies = stored.Written
 	}
 	return nil
 }

@@ -62,18 +62,18 @@ func TestTokenUpdate(t *testing.T) {
 	}
 }
 
-// The previous release refuses renewals unless the stored "policies" are in lower case.
-func TestTokenStoresSpellingApart(t *testing.T) {
-	var r, loaded role
-	if err := update(t, &r, `{"token_policies":"B,a,b"}`); err != nil {
+func TestStoredTokenKeepsItsSpelling(t *testing.T) {
+	want := []string{"B", "a", "b"}
+	current, err := json.Marshal(Token{Policies: want})
+	if err != nil {
 		t.Fatal(err)
 	}
-	stored, err := json.Marshal(r)
-	if err != nil || !strings.Contains(string(stored), `"policies":["b","a"]`) {
-		t.Errorf("stored: %s, %v", stored, err)
-	}
-	if err := json.Unmarshal(stored, &loaded); err != nil || !reflect.DeepEqual(loaded.Token.Policies, []string{"B", "a", "b"}) {
-		t.Errorf("loaded: %+v, %v", loaded, err)
+
+	for _, stored := range []string{string(current), `{"policies":["b","a"],"written_policies":["B","a","b"]}`} {
+		var loaded Token
+		if err := json.Unmarshal([]byte(stored), &loaded); err != nil || !reflect.DeepEqual(loaded.Policies, want) {
+			t.Errorf("%s is loaded as %q: %v", stored, loaded.Policies, err)
+		}
 	}
 }
 

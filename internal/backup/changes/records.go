@@ -25,7 +25,7 @@ const (
 	leaderKey  = "core/leader"
 	sealKey    = "core/seal"
 
-	// Earlier releases would trust these after a downgrade, although nothing keeps them current.
+	// Data from before changes were marked has these instead. Nothing reads them.
 	legacyInstallationKey = "core/installation"
 	legacyRevisionKey     = "core/revision"
 )
@@ -145,7 +145,7 @@ func Replace(ctx context.Context, raw storage.Store, s Set) error {
 }
 
 func (r records) replace(tx *storage.Tx, s Set) error {
-	for _, key := range append(r.marks(), legacyInstallationKey, legacyRevisionKey) {
+	for _, key := range r.marks() {
 		tx.Delete(key)
 	}
 

@@ -32,16 +32,14 @@ type Receipt struct {
 	Schedule      string    `json:"schedule"`
 	Term          uint64    `json:"term,omitempty"`
 
-	Changes    changes.Set `json:"changes,omitempty"` // the newest; earlier releases wrote none
+	Changes    changes.Set `json:"changes,omitempty"` // the newest; old receipts have none
 	Obsolete               // see [Verdict]
 	Branch     string      `json:"branch,omitempty"`      // of the node that uploaded
 	Uploads    [][2]uint64 `json:"uploads,omitempty"`     // ranges with the indexes of the schedule's earlier uploads
 	ForkedFrom string      `json:"forked_from,omitempty"` // see [Writer.ForkedFrom]
 
-	// Revision is equal in snapshots with the same changes. Earlier releases start it with the installation that made the last.
-	Revision string `json:"revision,omitempty"`
-
-	// Only earlier releases wrote these.
+	// These are only read, and only from a receipt without Changes.
+	Revision  string  `json:"revision,omitempty"` // starts with the installation that made the last change
 	Origin    *Origin `json:"origin,omitempty"`
 	Unchanged bool    `json:"unchanged,omitempty"` // the writer is a copy, and has made no change
 }

@@ -78,10 +78,6 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		ForkedFrom:    u.Writer.ForkedFrom,
 	}
 
-	if last := u.Changes.Last(); last.Branch != "" {
-		s.Receipt.Revision = fmt.Sprintf("%s-%016x", last.Branch, last.Index)
-	}
-
 	if d, ok := c.store.(directory); ok {
 		d.removeTemporary(u.Writer)
 	}

@@ -85,7 +85,7 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 func TestLargestReceiptFits(t *testing.T) {
 	const index = math.MaxUint32 * 100
 	long := strings.Repeat("x", 256)
-	r := Receipt{SHA256: long, ClusterName: long, Schedule: long, ForkedFrom: long, Revision: long}
+	r := Receipt{SHA256: long, ClusterName: long, Schedule: long, ForkedFrom: long}
 	for range MaxReceiptChanges {
 		r.Changes = append(r.Changes, changes.Change{Branch: changes.NewBranch().ID(), Index: index, Time: atHour(1)})
 	}

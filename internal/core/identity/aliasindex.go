@@ -19,7 +19,7 @@ func (x index) loginKey(accessor, name string) string {
 	return x.prefix + "login/" + accessor + "/" + digest(engine.FoldCase(name))
 }
 
-// legacyLoginKey is the only key that earlier releases read and write. For most names, it equals loginKey. But "mira " has
+// legacyLoginKey is the only key of an alias from the time when names were trimmed. For most names, it equals loginKey. But "mira " has
 // the legacy key of "mira", so a key proves nothing until the owner's record confirms the name.
 func (x index) legacyLoginKey(accessor, name string) string { return x.loginKey(accessor, Fold(name)) }
 
@@ -56,21 +56,17 @@ func (x index) aliasesAt(ctx context.Context, tx *storage.Tx, key string) (owner
 
 // indexAlias writes the keys of a. The caller has checked that no other alias has its name.
 func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner string) error {
-	key, legacy := x.loginKey(a.Accessor, a.Name), x.legacyLoginKey(a.Accessor, a.Name)
-	legacyOwner, legacyAliases, err := x.aliasesAt(ctx, tx, legacy)
+	key := x.loginKey(a.Accessor, a.Name)
+	holder, held, err := x.aliasesAt(ctx, tx, key)
 	if err != nil {
 		return err
 	}
 
-	switch {
-	case key == legacy: // an earlier release may have stored "mira " under this key alone
-		for _, other := range legacyAliases {
-			if !SameAlias(other.Name, a.Name) {
-				tx.Put(x.loginKey(other.Accessor, other.Name), []byte(legacyOwner))
-			}
+	// The key of "mira" may be the legacy key of "mira ", which then needs its own.
+	for _, other := range held {
+		if !SameAlias(other.Name, a.Name) {
+			tx.Put(x.loginKey(other.Accessor, other.Name), []byte(holder))
 		}
-	case legacyOwner == "": // earlier releases need this key after a rollback
-		tx.Put(legacy, []byte(owner))
 	}
 
 	tx.Put(key, []byte(owner))

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// releasedKey is the only key of an alias in the commits e0fdd71, 8b17094 and 96dfe09b.
+// releasedKey is the only key of an alias that was stored when names were trimmed.
 func releasedKey(kind, name string) string {
 	return "ns/root/identity/" + kind + "/login/a/" + digest(strings.ToLower(strings.TrimSpace(name)))
 }
@@ -48,8 +48,7 @@ func opsOf(s *Store, kind string) aliasOps {
 	}, s.DeleteAlias, s.Entities.index}
 }
 
-// An earlier release has stored one of several names that it took for the same. That alias keeps its owner, while the others
-// come and go. After a rollback, the plain name still finds its own owner.
+// One of several similar names is stored under its legacy key. That alias keeps its owner, while the others come and go.
 func TestStoredAliasesKeepTheirOwners(t *testing.T) {
 	names := []string{"kit", "kit ", " kit", "kit\u00a0", "\u212ait", "k\u0130t"}
 	for seed := range uint64(24) {
@@ -83,14 +82,6 @@ func TestStoredAliasesKeepTheirOwners(t *testing.T) {
 				if got, err := ops.index.aliasOwner(t.Context(), tx, "a", name); err != nil || got != owners[name] {
 					t.Fatalf("seed %d, step %d: %q belongs to %q, want %q: %v", seed, step, name, got, owners[name], err)
 				}
-			}
-			released, err := tx.Get(t.Context(), releasedKey(kind, "kit"))
-			got, known := string(released.Value), !released.Exists()
-			for _, owner := range owners {
-				known = known || owner == got
-			}
-			if err != nil || !known || owners["kit"] != "" && got != owners["kit"] || owners[name] != "" && got == "" {
-				t.Fatalf("seed %d, step %d: an earlier release finds %q among %q: %v", seed, step, got, owners, err)
 			}
 		}
 	}

@@ -100,8 +100,8 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 		return o
 	}
 	renew("with a padded ID", id+strings.Repeat("\n", maxCertID), http.StatusBadRequest)
-	editStored(t, m, certOwnerPrefix+serialDigits(serialText(leaf.SerialNumber)), func(o *certOwner) { o.Replaced = true })
-	o := renew("that an earlier release has blocked", id, http.StatusCreated)
+	editStored(t, m, certOwnerPrefix+serialDigits(serialText(leaf.SerialNumber)), func(o *map[string]any) { (*o)["replaced"] = true })
+	o := renew("that an old record blocks without naming an order", id, http.StatusCreated)
 	renew("while another is pending", id, http.StatusConflict)
 
 	must1(c.Accept(t.Context(), must1(c.GetAuthorization(t.Context(), o.AuthzURLs[0])).Challenges[0]))

@@ -19,7 +19,6 @@ const certOwnerPrefix = "acme/cert/"
 
 type certOwner struct {
 	Account    string `json:"account"`
-	Replaced   bool   `json:"replaced,omitempty"`    // written because earlier releases read this field instead of ReplacedBy
 	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the latest renewal order for the certificate
 }
 

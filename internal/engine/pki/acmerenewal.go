@@ -141,6 +141,6 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 			"this order cannot replace the certificate, because that certificate has none of the order's identifiers")
 	}
 
-	owner.Replaced, owner.ReplacedBy = true, o.id
+	owner.ReplacedBy = o.id
 	return storage.PutJSON(v.Storage, key, owner)
 }
