@@ -46,7 +46,7 @@ var serverRanks = []rank{
 	{"internal/engine internal/auth", "*"},
 	{"internal/core", "clock namespace identity lockout quota lease policy passkey catalog"},
 	{"internal/core", "mount acl token oidc mfa gainedrights"},
-	{"internal/core", "pluginmount"},
+	{"internal/core", "pluginmount repair"},
 
 	{"internal/request", "call events openapi browser consumer loadedsnapshot"},
 	{"internal/request", "discovery identityapi oidcapi mfaapi stale tokenapi"},

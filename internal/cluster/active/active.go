@@ -9,7 +9,6 @@ import (
 	"io"
 	"maps"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -25,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
+	"github.com/strongroom/strongroom/internal/core/repair"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -94,8 +94,8 @@ type Session struct {
 	importer importer
 	loaded   *loadedsnapshot.Slot
 
-	leaseCounter leaseCounter // active node only
-	requeued     atomic.Bool  // lease.RequeuePostponed has run since the last import
+	leaseCounter leaseCounter      // active node only
+	repairs      repair.Background // active node only
 }
 
 // BrowserSettings returns the browser settings in this node's copy of the state.
@@ -134,9 +134,16 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	deps.Plugins = newPluginHost(c, deps.Mounts, root)
 	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, deps.Plugins, root.Tokens, deps.Quotas, c.Metrics, c.Logger)
 	deps.Leases = leases
-	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
+
+	if !c.Standby {
+		if err := repair.BeforeServing(ctx, c.Store); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := deps.Mounts.Routing(ctx, storage.Begin(c.Store), namespace.RootID); err != nil { // the root namespace's mounts must open
 		return nil, err
 	}
+
 	s := &Session{store: c.Store, mounts: deps.Mounts, plugins: deps.Plugins, schedules: deps.Schedules, browsers: deps.Browser, loaded: deps.Loaded, stop: func() {}, importer: importer{openScratch: c.Scratch, logger: c.Logger, audit: journal, lockouts: deps.Lockouts}}
 	if !c.Standby {
 		s.bus = events.NewBus(events.DefaultLimits)
@@ -176,17 +183,6 @@ func openRoot(ctx context.Context, store storage.Store) (call.Realm, error) {
 	}
 	identities := identity.Open(namespace.RootID)
 	return call.Realm{Tokens: tokens, Identities: identities, ACLs: acl.Open(namespace.RootID, identities)}, nil
-}
-
-// completeMounts adds missing system mounts on the active node, and checks that the root namespace's mounts open.
-func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error {
-	if !c.Standby {
-		if err := mount.Complete(ctx, c.Store, namespace.RootID); err != nil {
-			return fmt.Errorf("active: add missing system mounts to the mount table: %w", err)
-		}
-	}
-	_, err := mounts.Routing(ctx, storage.Begin(c.Store), namespace.RootID)
-	return err
 }
 
 // Close stops background work, waits for it, and closes the engines. It does not wait for requests in flight: their commits fail.

@@ -62,7 +62,7 @@ func (s *Session) runImport(run func(storageimport.Config) (*mountimport.Report,
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
 	defer s.importer.busy.Store(false)
-	defer s.requeued.Store(false) // an export may come from an earlier release
+	defer s.repairs.Reset()
 
 	scratch, err := s.importer.openScratch()
 	if err != nil {

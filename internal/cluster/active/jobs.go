@@ -18,6 +18,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.stop = stop
 	s.usage = usage{store: c.Store, mounts: s.mounts, every: c.Metrics.UsagePeriod(), logger: c.Logger, ctx: ctx}
 	s.leaseCounter = leaseCounter{store: c.Store, logger: c.Logger, ctx: ctx}
+	s.repairs.Store = c.Store
 	s.Expiry = stale.NewExpiryCounter(s.Stale)
 
 	if c.Trial {
@@ -90,17 +91,7 @@ func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]l
 		"delete the data of disabled mounts": func(ctx context.Context) (int, error) {
 			return mount.Sweep(ctx, c.Store, leases.Settle)
 		},
-		"requeue leases that an earlier release postponed": func(ctx context.Context) (int, error) {
-			if alreadyDone := s.requeued.Swap(true); alreadyDone {
-				return 0, nil
-			}
-
-			n, err := lease.RequeuePostponed(ctx, c.Store)
-			if err != nil {
-				s.requeued.Store(false)
-			}
-			return n, err
-		},
+		"repair old data": s.repairs.Run,
 	}
 
 	if !c.Trial {

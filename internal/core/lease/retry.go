@@ -119,43 +119,6 @@ func CountFailing(ctx context.Context, store storage.Store) (n int, err error) {
 	return n, err
 }
 
-// RequeuePostponed makes irrevocable leases due now if an earlier release postponed them by a day. It returns their number.
-func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err error) {
-	queues, err := Queues(ctx, store)
-	if err != nil {
-		return 0, err
-	}
-
-	for id, err := range AllIrrevocable(ctx, store, queues) {
-		if err != nil {
-			return n, err
-		}
-
-		postponed := false
-		err = storage.Transact(ctx, store, func(tx *storage.Tx) error {
-			book := Open(Namespace(id))
-			l, _, err := book.Get(ctx, tx, id)
-			if err != nil {
-				return err
-			}
-
-			postponed = l != nil && l.Due > time.Now().Add(rotation.MaxBackoff).Unix()
-			if !postponed {
-				return nil
-			}
-			return book.put(tx, l, time.Now().Unix())
-		})
-		if err != nil {
-			return n, err
-		}
-
-		if postponed {
-			n++
-		}
-	}
-	return n, nil
-}
-
 // RequeueExpired makes the revocations due that were waiting when the clock was set back.
 func RequeueExpired(ctx context.Context, store storage.Store) error {
 	queues, err := Queues(ctx, store)

@@ -88,32 +88,6 @@ func System() Table {
 	}}
 }
 
-// Complete adds to the table of ns what System has and it has not: a store from
-// an older release gets the mounts of this one. Nobody can have mounted anything
-// in their places.
-func Complete(ctx context.Context, store storage.Store, ns string) error {
-	return storage.Retry(ctx, func() error {
-		tx := storage.Begin(store)
-		t, err := Load(ctx, tx, ns)
-		if err != nil {
-			return err
-		}
-		have := len(t.Entries)
-		for _, e := range System().Entries {
-			if _, ok := t.Find(e.Path); !ok {
-				t.Entries = append(t.Entries, e)
-			}
-		}
-		if len(t.Entries) == have {
-			return nil
-		}
-		if err := t.Save(tx, ns); err != nil {
-			return err
-		}
-		return tx.Commit(ctx)
-	})
-}
-
 // Key is where the table of namespace ns is stored.
 func Key(ns string) string { return "ns/" + ns + "/mounts" }
 

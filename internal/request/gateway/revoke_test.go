@@ -67,29 +67,3 @@ func TestFailedRequestIsRetried(t *testing.T) {
 		}
 	})
 }
-
-// Earlier releases postponed an irrevocable lease by a day.
-func TestPostponedByEarlierRelease(t *testing.T) {
-	activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
-		s.Must(s.Root, engine.Update, "team/sys/mounts/db", `{"type":"lender"}`)
-		ids := []string{s.Must(s.Root, engine.Update, "db/creds/app", `{"ttl":"24h"}`).LeaseID, s.Must(s.Root, engine.Update, "team/db/creds/app", `{"ttl":"24h"}`).LeaseID}
-		s.Session.Close()
-		tx := storage.Begin(s.Store)
-		for _, id := range ids {
-			l, prefix := storedLease(s, id), "ns/"+lease.Namespace(id)+"/lease/"
-			l.Expires, l.Tries = time.Now().Unix(), lease.MaxTries
-			tx.Put(prefix+"irrevocable/"+id, nil)
-			if err := storage.PutJSON(tx, prefix+"id/"+id, l); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := tx.Commit(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		s.Reopen()
-		if wait(3 * time.Second); len(w.ExistingUsers()) != 0 {
-			t.Errorf("still alive: %v", w.ExistingUsers())
-		}
-	})
-}
