@@ -109,8 +109,8 @@ type Route struct {
 	FreeForm bool
 	// Exists tells create from update for Write, where policies differ; nil means update.
 	Exists func(ctx context.Context, req *Request) (bool, error)
-	// VaultCreatesWith is the capability, Create or Update, that Vault requires for a new object, if our earlier releases
-	// required the other. Then either one creates the object, and only update changes it. It needs Exists.
+	// VaultCreatesWith is the capability, Create or Update, that Vault requires for a new object, if existing policies
+	// may grant only the other. Then either one creates the object, and only update changes it. It needs Exists.
 	VaultCreatesWith Operation
 
 	Read, Write, Delete, List, Patch, Scan Handler // nil: 405 unsupported operation

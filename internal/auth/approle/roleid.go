@@ -58,8 +58,8 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 	return nil
 }
 
-// unfoldedRoles maps folded IDs to the roles whose IDs differ from that form. Earlier releases write no
-// folded key, even after a rollback. One scan is enough, because newer roles have that key.
+// unfoldedRoles maps folded IDs to the roles whose IDs differ from that form. Old roles have no
+// folded key. One scan is enough, because newer roles have that key.
 func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[string][]string, error) {
 	if names := m.unfolded.Load(); names != nil {
 		return *names, nil

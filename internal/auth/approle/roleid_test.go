@@ -8,13 +8,13 @@ import (
 	"github.com/strongroom/strongroom/internal/engine/enginetest"
 )
 
-func TestRoleIDOfAnEarlierReleaseIsProtected(t *testing.T) {
+func TestRoleIDWithoutAFoldedKeyIsProtected(t *testing.T) {
 	for stored, similar := range map[string]string{"Build": "build", "BUILD": "Build", "build ": "build"} {
 		f := mount(t)
 		f.must(engine.Create, "role/old", object{"role_id": stored})
 		if err := f.Committer().Commit(t.Context(), func(ctx context.Context, req *engine.Request) error {
 			key, err := f.Engine.(*Method).key.get(ctx, req)
-			req.Storage.Delete(roleIDKeys(key, stored)[1]) // earlier releases write only the first
+			req.Storage.Delete(roleIDKeys(key, stored)[1]) // an old role has only the first
 			return err
 		}); err != nil {
 			t.Fatal(err)

@@ -83,8 +83,8 @@ func (r *role) compile() error {
 	return nil
 }
 
-// parseCertificates reads PEM certificates and nothing else. It tolerates a damaged block, because earlier releases stored
-// such roles; update refuses new ones.
+// parseCertificates reads PEM certificates and nothing else. It tolerates a damaged block, because stored roles
+// may have one; update refuses new ones.
 func parseCertificates(text string, purpose usertext.Purpose) ([]*x509.Certificate, error) {
 	certs, err := usertext.Certificates(text, purpose)
 	if err != nil && (len(certs) == 0 || !unreadable(err)) {

@@ -72,7 +72,7 @@ func (r records) marks() []string {
 	return keys
 }
 
-// set returns the known changes. isComplete is false if an earlier release, which marks none, may have made others.
+// set returns the known changes. isComplete is false if the data may have others, from before changes were marked.
 func (r records) set() (s Set, isComplete bool) {
 	isComplete = json.Unmarshal(r[setKey].Value, &s) == nil
 
@@ -86,7 +86,7 @@ func (r records) set() (s Set, isComplete bool) {
 
 	for _, key := range r.marks() {
 		mark := r[key]
-		if mark.Version == r[setKey].Version { // an earlier release's restore has overwritten the index
+		if mark.Version == r[setKey].Version { // a restore that copied the marks has overwritten the index
 			isComplete = false
 			continue
 		}
@@ -184,7 +184,7 @@ func Add(ctx context.Context, raw storage.Store, other Set) error {
 	return raw.Apply(ctx, mark) // otherwise a snapshot from between the two commits would seem to have everything
 }
 
-// CatchUp adds a change if the cluster is new, an earlier release was active, or the seal was migrated without an active node.
+// CatchUp adds a change if the cluster is new, its last leader marked no changes, or the seal was migrated without an active node.
 // It also compacts the marks. It must run before a node records that it leads. Usually it writes nothing.
 func CatchUp(ctx context.Context, raw storage.Store) error {
 	return storage.Transact(ctx, raw, func(tx *storage.Tx) error {

@@ -17,7 +17,7 @@ type Change struct {
 	Time   time.Time `json:"time"` // for people only
 }
 
-// Untracked stands for all changes in a snapshot of an earlier release.
+// Untracked stands for all changes in a snapshot from before changes were marked.
 func Untracked(created time.Time, index uint64) Change {
 	return Change{Branch: "at" + strconv.FormatInt(created.UnixMilli(), 10), Index: index, Time: created.UTC().Truncate(time.Second)}
 }

@@ -154,7 +154,6 @@ func backdate(path, other string) {
 }
 
 // renameReceiptsBefore gives the receipts of a schedule's earlier snapshots their final names.
-// After a rollback, an earlier release knows only those names, and deletes its snapshots that seem to lack a receipt.
 // If a rename fails, the receipt stays valid, and the next upload tries again.
 func (d directory) renameReceiptsBefore(snapshotKey string) {
 	newest, _ := parseKey(snapshotKey)

@@ -63,7 +63,7 @@ func TestLastFileIsASnapshot(t *testing.T) {
 	first := f.add(original(), 1, 10)
 	second := f.add(restored("next", first), 2, 3)
 
-	// Release b1d21557 finds every receipt but the newest, and "cp *" copies them all.
+	// Only the newest receipt has its initial name, and "cp *" copies them all.
 	f.wantFiles(dir, first.Key, first.Key+".json", newestReceipt(second), second.Key)
 	f.wantSelected(offsite.Query{}, second)
 	f.wantSelected(offsite.Query{At: hour(1)}, first)
@@ -81,11 +81,11 @@ func TestLastFileIsASnapshot(t *testing.T) {
 	f.wantFiles(dir)
 }
 
-func TestDirectoryAfterARollback(t *testing.T) {
+func TestDirectoryWithOldReceiptNames(t *testing.T) {
 	f, dir := newDirectoryFixture(t)
 	path := func(name string) string { return filepath.Join(dir, name) }
 
-	// Release b1d21557 has stored the second snapshot, and deleted the first, whose receipt it did not see.
+	// The newest receipt has its final name, as in old directories. The other has its initial name, and has lost its snapshot.
 	second := f.add(original(), 2, 2)
 	first := f.add(original(), 1, 1)
 	f.check(os.Rename(path(newestReceipt(second)), path(second.Key+".json")))

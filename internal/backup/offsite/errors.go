@@ -42,7 +42,7 @@ func newCopiesError(url string, choices []Snapshot) error {
 	return &CopiesError{refusal, choices}
 }
 
-// FormatTime formats the time of a change, which earlier releases did not record.
+// FormatTime formats the time of a change, which old records lack.
 func FormatTime(t time.Time) string {
 	if t.IsZero() {
 		return "unknown"

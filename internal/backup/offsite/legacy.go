@@ -11,7 +11,7 @@ import (
 
 var legacyName = regexp.MustCompile(`^(.*)-(\d{8}T\d{6}\.\d{3}Z)\.snap$`)
 
-// Legacy returns the snapshots in l that earlier releases wrote to the directory c, newest first. They have no receipt or writer ID.
+// Legacy returns the snapshots in l that were written to the directory c before receipts existed, newest first. They have no writer ID.
 // It reads the cluster ID from each file, and leaves it empty if the file is unreadable.
 func (l Listing) Legacy(ctx context.Context, c *Catalog) []Snapshot {
 	if c.bucket != nil {

@@ -34,7 +34,7 @@ type Writer struct {
 	ForkedFrom string // the cluster's previous ID, if a clone or a reverted volume has used that too
 }
 
-// NewWriterID returns a random installation ID and a suffix. Earlier releases change only the suffix after a rollback.
+// NewWriterID returns a random installation ID and a suffix. In old backups, a rollback changed only the suffix.
 // The IDs are short, because they are part of file names, and need only be unique within a cluster.
 func NewWriterID() string {
 	var id [8]byte
@@ -98,7 +98,7 @@ func (s Snapshot) OfSchedule(name string) bool { return s.schedule == scheduleTa
 // Deleted reports whether s or its receipt is behind a delete marker.
 func (s Snapshot) Deleted() bool { return s.version != "" || s.receiptVersion != "" }
 
-// hasForeignName reports whether the name of s is not from formatName, as with an earlier release's files.
+// hasForeignName reports whether the name of s is not from formatName, as with legacy files.
 func (s Snapshot) hasForeignName() bool { return s.WriterID == "" }
 
 func formatName(w Writer, filePrefix string, created time.Time, index uint64) string {

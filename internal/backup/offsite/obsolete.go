@@ -9,7 +9,7 @@ import (
 type Obsolete struct {
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"` // its index
 	// SupersededTimes has its time in Unix milliseconds, because a reverted volume may use the index again.
-	// Earlier releases record none.
+	// Old records have none.
 	SupersededTimes map[string]int64 `json:"superseded_times,omitempty"`
 }
 

@@ -211,7 +211,7 @@ func fallbackURL(s Snapshot, valid []Snapshot) string {
 
 // explainNone returns the error for a listing without receipts.
 func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
-	// After a rollback, the newest file has a foreign name.
+	// The newest file may have a foreign name.
 	unverified := slices.Concat(l.Unverified[:min(1, len(l.Unverified))], c.describeForeign(ctx, l.Foreign))
 	slices.SortFunc(unverified, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
 	if len(unverified) > 0 {

@@ -4,7 +4,7 @@ import "slices"
 
 // checkUnverified compares the chosen snapshot with those that have no receipt. It returns the URL of one that may be newer, or "".
 //
-// It fails only if an earlier release's schedule wrote a file that is newer by both time and index.
+// It fails only if a legacy file is newer by both time and index.
 // Anything else may be an interrupted upload or a stray object, which must not block an automatic restore.
 func checkUnverified(chosen Snapshot, unverified []Snapshot, q Query) (string, error) {
 	newer := filter(unverified, func(s Snapshot) bool { return isLive(s) && q.mayMatch(s) && mayBeNewer(s, chosen) })

@@ -105,7 +105,7 @@ func (s Snapshot) hasChangesOf(h head) bool {
 		return s.names(h.newest)
 	}
 
-	// An earlier release's receipt has only indexes. If each claims the other, a reverted volume has used an index twice.
+	// An old receipt has only indexes. If each claims the other, a reverted volume has used an index twice.
 	isAfterRevert := s.Receipt != nil && s.Receipt.showsRevert(h.Snapshot)
 	if s.reach(h.Installation()) >= h.Index && !isAfterRevert {
 		return s.Installation() == h.Installation() || h.reach(s.Installation()) < s.Index

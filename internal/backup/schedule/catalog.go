@@ -17,8 +17,8 @@ type Snapshot struct {
 	URL       string
 	Created   time.Time
 	Size      int64
-	ClusterID string // "" for an unreadable file of an earlier release
-	Writer    string // "" for a file of an earlier release
+	ClusterID string // "" for an unreadable legacy file
+	Writer    string // "" for a legacy file
 	Own       bool   // the plan's retention applies to it
 
 	extra bool // see history.Extra; set only for retention

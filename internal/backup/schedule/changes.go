@@ -48,8 +48,7 @@ func hasAnyPrefix(s string, prefixes ...string) bool {
 type backlog struct {
 	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
 	inFlight atomic.Pointer[time.Time] // the first change covered by the attempts since the last good snapshot
-	// assumed is the worker's start time, until its first good snapshot. The previous active node may have run an earlier release,
-	// which marks no change.
+	// assumed is the worker's start time, until its first good snapshot. Old data may have changes that nothing marked.
 	assumed atomic.Pointer[time.Time]
 }
 

@@ -123,8 +123,8 @@ func TestHangingSnapshot(t *testing.T) {
 	})
 }
 
-// Earlier releases read only core/snapshot-auto/config/, and take all of it for local directories.
-func TestEarlierReleasesSeeOnlyBasicPlans(t *testing.T) {
+// The previous release derives the same keys from a plan's settings.
+func TestOnlyBasicPlansHaveBasicKeys(t *testing.T) {
 	store, basic := storage.NewMem(), Plan{Interval: time.Hour, Retain: 1, PathPrefix: "/x"}
 	for _, extend := range []func(*Plan){onChange, func(p *Plan) { p.S3 = &S3{Bucket: "b"} }, func(p *Plan) { p.Thinning.Daily = 1 }} {
 		extended := basic

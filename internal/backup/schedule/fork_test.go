@@ -109,7 +109,7 @@ type corruptSource struct{ *machine }
 
 func (corruptSource) CheckSnapshot(context.Context, io.Reader) error { return io.ErrUnexpectedEOF }
 
-func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
+func TestInterruptionsAndMissingLedgersAreNotForks(t *testing.T) {
 	race.SkipSlow(t)
 	m := newModel(t)
 	c := m.production
@@ -138,7 +138,7 @@ func TestInterruptionsAndDowngradesAreNotForks(t *testing.T) {
 	}
 }
 
-// dropLedgers rewrites the writer as an earlier release does.
+// dropLedgers rewrites the writer in its old form.
 func dropLedgers(ctx context.Context, store storage.Store) error {
 	return storage.Transact(ctx, store, func(tx *storage.Tx) error {
 		var fields map[string]json.RawMessage

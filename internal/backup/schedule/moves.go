@@ -149,7 +149,7 @@ func (s *Scheduler) markOnce(ctx context.Context) (done bool, err error) {
 	return done, nil
 }
 
-// withUnrecorded adds the plans whose snapshots are all from an earlier release.
+// withUnrecorded adds the plans whose snapshots are all from before locations were recorded.
 func (all locations) withUnrecorded(ctx context.Context, tx *storage.Tx, plans map[string]Plan) (locations, error) {
 	for name, p := range plans {
 		if all.lastOf(name) >= 0 {

@@ -51,7 +51,7 @@ func Unpause(ctx context.Context, tx *storage.Tx, name string) error {
 		return p.Save(ctx, tx, name)
 	}
 
-	// An earlier release paused a restored copy in its status.
+	// Old data has the pause of a restored copy in its status.
 	st.Bucket.Paused = false
 	st.LastError = ""
 	st.ConsecutiveErrors = 0

@@ -22,8 +22,7 @@ const (
 // keys are the prefixes under which a plan and its status are stored.
 type keys struct{ config, status string }
 
-// Earlier releases treat every plan under basicKeys as a local directory pruned to Retain files, and drop unknown fields
-// on update. So a plan with any newer setting is stored under keys that they do not read.
+// A plan for a local directory that is pruned to Retain files is stored under basicKeys, and any other under extendedKeys.
 var (
 	basicKeys    = keys{keyPrefix + "config/", keyPrefix + "status/"}
 	extendedKeys = keys{keyPrefix + "config-v2/", keyPrefix + "status-v2/"}
@@ -43,7 +42,7 @@ type Plan struct {
 	Thinning Thinning      `json:"thinning,omitzero"`
 	S3       *S3           `json:"s3,omitempty"` // nil: a local directory
 
-	// OffsiteEndpoint is the endpoint that the owner has confirmed to be outside the cluster. Earlier releases ignore it.
+	// OffsiteEndpoint is the endpoint that the owner has confirmed to be outside the cluster.
 	OffsiteEndpoint string `json:"offsite_endpoint,omitempty"`
 
 	// Conflict is the [ProbeResult.Conflict] that pauses the plan, or "".
@@ -112,7 +111,7 @@ func Names(ctx context.Context, tx *storage.Tx) ([]string, error) {
 
 // LoadPlan returns false if the plan does not exist.
 func LoadPlan(ctx context.Context, tx *storage.Tx, name string) (p Plan, ok bool, err error) {
-	// An earlier release may have added a basic plan of the same name. The extended one takes precedence.
+	// Old data may also have a basic plan of the same name. The extended one takes precedence.
 	ok, err = storage.GetJSON(ctx, tx, extendedKeys.config+name, &p)
 	if err != nil {
 		return p, ok, err

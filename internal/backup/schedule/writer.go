@@ -9,7 +9,7 @@ import (
 
 const (
 	// anchorKey is written once, in its own batch. A restore gives all keys the same version, so a key with the anchor's version
-	// was restored and not written since. This detects every restore, whichever release ran it.
+	// was restored and not written since. This detects every restore.
 	anchorKey = keyPrefix + "anchor"
 	writerKey = keyPrefix + "writer"
 )
@@ -21,7 +21,7 @@ type writer struct {
 	// Uploads maps each plan's name to the Raft index of its last started upload.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
-	// Ledgers identifies those uploads. An earlier release drops it whenever it writes this record, so it is never out of date.
+	// Ledgers identifies those uploads. Old records have none.
 	Ledgers          map[string]ledger `json:"ledgers,omitempty"`
 	offsite.Obsolete                   // in any location
 }
@@ -33,7 +33,7 @@ func (w writer) forPlan(clusterID, name string) offsite.Writer {
 
 // isUnrecorded reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
 func (w writer) isUnrecorded(s offsite.Snapshot, lastRestore uint64) bool {
-	if s.WriterID != w.ID { // an earlier release's rollback kept the installation, whose earlier writers stopped then
+	if s.WriterID != w.ID { // in old backups, a rollback kept the installation, whose earlier writers stopped then
 		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
 	}
 
@@ -45,7 +45,7 @@ func (w writer) isUnrecorded(s offsite.Snapshot, lastRestore uint64) bool {
 	return true // no upload of that plan is recorded
 }
 
-// ledger returns the uploads of the plan called name. An earlier release recorded only the last index.
+// ledger returns the uploads of the plan called name. An old record has only the last index.
 func (w writer) ledger(name string) ledger {
 	if index, ok := w.Uploads[name]; ok && w.Ledgers[name] == nil {
 		return ledgerUpTo(index)

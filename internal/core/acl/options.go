@@ -55,7 +55,7 @@ func (s Source) Parameters() map[string]any {
 // StoredOptions is the record of a policy that has options. It is written together with the text, so the text's version covers both.
 type StoredOptions struct {
 	policy.Options
-	// TextSum keeps the options from applying to a text that an earlier release wrote later, without deleting this record.
+	// TextSum keeps the options from applying to another text. In old data, this record may have outlived its text.
 	TextSum string `json:"policy_sha256"`
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// After a rollback, an earlier release can replace the text and leave the options.
+// In old data, the options may have outlived their text.
 func TestOptionsApplyOnlyToTheirText(t *testing.T) {
 	stored := StoredOptions{policy.Options{Slashes: true}, "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"}
 	if !stored.For("a").Slashes || stored.For("b").Slashes {

@@ -21,7 +21,7 @@ func (s *Entities) EntityByExternalID(ctx context.Context, tx *storage.Tx, id st
 	if err != nil {
 		return nil, err
 	}
-	if e == nil || e.ExternalID != id { // an earlier release drops the field, but not its key
+	if e == nil || e.ExternalID != id { // in old data, the key may have outlived the field
 		return nil, nil
 	}
 	return e, nil

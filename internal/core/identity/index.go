@@ -33,7 +33,7 @@ func (x index) nameKey(name string) string {
 // checkNameFree rejects name if its key belongs to the record named holder.
 func checkNameFree(kind, name, holder string) error {
 	switch {
-	case Fold(holder) != Fold(name): // earlier releases leave a stale key for a name with a slash
+	case Fold(holder) != Fold(name): // old data may have a stale key for a name with a slash
 		return nil
 	case sameName(holder, name):
 		return engine.Invalidf("%s name is already in use", kind)

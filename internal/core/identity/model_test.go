@@ -363,7 +363,7 @@ func (b *bench) clear() {
 	}
 }
 
-// The previous release renames and deletes a record without deleting the key of a name with a slash.
+// In old data, the key of a name with a slash may have outlived a rename or a deletion.
 func TestStaleNameKeyIsIgnored(t *testing.T) {
 	b := &bench{T: t, mem: storage.NewMem(), s: Open("root")}
 	e, g := NewEntity("renamed"), NewGroup("renamed", false)

@@ -32,7 +32,7 @@ func (b *Book) Requeue(tx *storage.Tx, l *Lease) error {
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
 type PrefixRequest struct {
 	Version uint64    // of its record; 0 if there is none
-	Time    time.Time // zero if an earlier release wrote the record
+	Time    time.Time // zero in an old record
 }
 
 // QueueRevocation records a PrefixRequest. It replaces an earlier one for the same prefix.

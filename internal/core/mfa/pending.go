@@ -22,8 +22,8 @@ type Pending struct {
 	Grant   engine.Grant `json:"grant"`   // properties of the token to issue
 	Expires int64        `json:"expires"` // Unix
 
-	// Fingerprint identifies the user's record at the time of the login. It is empty if the auth method is not a Fingerprinter, or
-	// if an earlier release stored the login.
+	// Fingerprint identifies the user's record at the time of the login. It is empty if the auth method is not a Fingerprinter, and
+	// in old records.
 	Fingerprint string `json:"fingerprint,omitempty"`
 
 	// Challenges holds the latest challenge for each passkey method, by method ID. They are deleted with the pending login, so each can

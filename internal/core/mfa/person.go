@@ -80,7 +80,7 @@ func (f *factor) mergedFlag() *bool {
 }
 
 // factor returns the user's factor for m, or nil. A factor inherited through an entity merge is valid
-// only if its Merged flag is set. The flag is needed because earlier releases left a merged entity's factor in storage, even
+// only if its Merged flag is set. The flag is needed because old data may have a merged entity's factor, even
 // after an administrator had reset the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {

@@ -68,7 +68,7 @@ type secret struct {
 	Digits      int64  `json:"digits"`
 	Period      int64  `json:"period"`
 	Skew        int64  `json:"skew"`
-	Unconfirmed bool   `json:"unproved,omitempty"` // set by earlier releases on unfinished enrolments; such records are ignored
+	Unconfirmed bool   `json:"unproved,omitempty"` // marks an old record of an unfinished enrolment, which is ignored
 	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
 	LastStep    int64  `json:"last,omitempty"`     // time step of the last accepted code; only later steps are accepted
 }

@@ -32,7 +32,7 @@ func checkEra(ctx context.Context, tx *storage.Tx, t *Token) error {
 	switch {
 	case t.era == clockEra(record):
 		return nil
-	case t.era == 0: // from Vault or an earlier release, which may have issued it long after the setback
+	case t.era == 0: // from Vault, or in the old format; it may have been issued long after the setback
 		reached = now.Add(-min(record.Offset, 0))
 	case t.era == clockEra(record)-1:
 		reached = record.Reached

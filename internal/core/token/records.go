@@ -218,8 +218,8 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 		return nil
 	}
 
-	// An earlier release does not read the index of custom tokens. After a rollback, it may have created t with the value of an
-	// older token, which byHash would now find again.
+	// Old data may have two tokens with one value: t under its hash, and an older one in the index of custom tokens,
+	// which byHash would now find again.
 	older, err := s.byIndex(ctx, tx, t.ID)
 	if err != nil {
 		return err

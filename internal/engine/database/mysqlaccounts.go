@@ -12,7 +12,7 @@ import (
 )
 
 // formerAccountsPrefix stores the MySQL accounts that earlier versions of each role named. Leases from Vault and
-// from earlier releases do not store their accounts, and can outlive their role.
+// old leases do not store their accounts, and can outlive their role.
 const formerAccountsPrefix = "former-accounts/"
 
 func isMySQL(c *connection) bool { return c != nil && c.params() == (mysqlParams{}) }
@@ -114,7 +114,7 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 }
 
 // chooseAccounts pins the MySQL accounts that the default rotation changes, so that accounts added later are not affected.
-// A new role gets one account. A role from an earlier release gets all, because clients of any of them may read its password.
+// A new role gets one account. An old role without pinned accounts gets all, because clients of any of them may read its password.
 // Missing accounts are removed, but never replaced: the user's other accounts may belong to someone else.
 func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) error {
 	m, ok := srv.(*mysql.Server)
@@ -135,8 +135,8 @@ func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer,
 // accountsToRotate returns the pinned accounts that still exist, or chooses some if none are pinned.
 func (s *static) accountsToRotate(ctx context.Context, m *mysql.Server) ([]string, error) {
 	if len(s.Accounts) == 0 {
-		fromEarlierRelease := s.Password != ""
-		return m.ChooseAccounts(ctx, s.Username, fromEarlierRelease)
+		wasRotated := s.Password != ""
+		return m.ChooseAccounts(ctx, s.Username, wasRotated)
 	}
 
 	remaining, err := m.RemainingAccounts(ctx, s.Username, s.Accounts)

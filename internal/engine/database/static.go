@@ -248,7 +248,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 		return engine.Invalidf("%q is the user that the connection logs in as: use rotate-root/%s to change that user's password", s.Username, c.name)
 	}
 	if isMySQL(c) && len(s.Rotation) > 0 && len(s.Accounts) == 0 {
-		s.Accounts = []string{mysql.AnyHost} // if the statements are removed, it must not pass for a role of an earlier release
+		s.Accounts = []string{mysql.AnyHost} // if the statements are removed, it must not pass for an old role, which gets all accounts
 	}
 	if s.Rotation, err = c.statements(d, "rotation_statements", s.Rotation); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/engine"
 )
 
-// authorsPrefix: a/<path> records who changed the secret. Earlier releases would reject this in the secret's own record.
+// authorsPrefix: a/<path> records who changed the secret.
 const authorsPrefix = "a/"
 
 const (
@@ -18,8 +18,8 @@ const (
 	maxActor      = 256      // bytes of a display name
 )
 
-// Entry kinds. Each entry refers to a timestamp in the secret's record. If an earlier release updates only that record,
-// a stale entry matches nothing instead of blaming the wrong client.
+// Entry kinds. Each entry refers to a timestamp in the secret's record. In old data, that record may have changed alone.
+// A stale entry then matches nothing, instead of blaming the wrong client.
 const (
 	createdBy = 'c' // the version with this created_time
 	deletedBy = 'd' // the versions with this deletion_time
@@ -152,7 +152,7 @@ func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
 	if s.plain {
 		return upgradeAuthors(s.created), nil
 	}
-	if !s.found { // ignore a record left behind when an earlier release deleted the secret
+	if !s.found { // in old data, the record may have outlived its secret
 		return nil, nil
 	}
 

@@ -64,8 +64,8 @@ func TestAuthors(t *testing.T) {
 	}
 }
 
-// An earlier release changes the secret and not its authors. Nobody is blamed for that.
-func TestAuthorsAfterDowngrade(t *testing.T) {
+// In old data, a secret may have changed without its authors. Nobody is blamed for that.
+func TestStaleAuthors(t *testing.T) {
 	m, s := mountV2(t)
 	as(m, "ann")
 	do(m, "PUT data/a", `{"data":{"a":1}}`)

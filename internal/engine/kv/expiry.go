@@ -12,12 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// expiryPrefix: e/<path> holds rotate_after and expires_at. Earlier releases would refuse them in the secret's record.
+// expiryPrefix: e/<path> holds rotate_after and expires_at.
 const expiryPrefix = "e/"
 
 // expiry says when a secret is due. It is only reported, and never blocks a read.
 type expiry struct {
-	// Created keeps a new secret from inheriting this record, which earlier releases leave behind when they delete a secret.
+	// Created keeps a new secret from inheriting this record. In old data, it may have outlived its secret.
 	Created     stamp         `json:"created_time"`
 	RotateAfter time.Duration `json:"rotate_after,omitempty"`
 	ExpiresAt   time.Time     `json:"expires_at,omitzero"`

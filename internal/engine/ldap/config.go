@@ -186,7 +186,7 @@ func (c *config) update(d engine.Data) error {
 		c.Length = 0
 	}
 	if c.UserAttr != "" && c.UserAttr != defaultUserAttr(c.Schema) {
-		c.ExplicitUserAttr = true // earlier releases did not store it
+		c.ExplicitUserAttr = true // old records lack it
 	}
 	if !c.ExplicitUserAttr && d.Has("schema") {
 		c.UserAttr = "" // it gets the new schema's default below

@@ -37,7 +37,7 @@ type Policy struct {
 func Key(ns, name string) string { return "ns/" + ns + "/password-policy/" + name }
 
 // ExactKey exists if the policy was created under exactly this name. Without it, "staff" may have been written as "Staff",
-// because older releases stored names in lower case.
+// because names were once stored in lower case.
 func ExactKey(ns, name string) string { return "ns/" + ns + "/password-policy-exact/" + name }
 
 // rule is a set of characters, and how many of a password's are at least of it.

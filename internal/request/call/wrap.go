@@ -22,6 +22,6 @@ type WrapInfo struct {
 	Created         time.Time
 	Path            string // of the request that was answered
 	WrappedAccessor string // of the token in the answer, if there is one
-	// SingleKey confirms that only_key was applied. An earlier release ignores that parameter, and wraps the whole secret.
+	// SingleKey confirms that only_key was applied. The previous release's web UI shares no token without it.
 	SingleKey bool
 }

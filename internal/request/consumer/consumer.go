@@ -47,7 +47,7 @@ type Entry struct {
 	Synced    string   `json:"synced"`  // when it last held what the server does, in RFC 3339; "": never
 
 	Versions   map[string]string `json:"versions,omitempty" help:"For a resource with several sources, the version of each path. Only reports have this field."`
-	Target     string            `json:"target,omitempty" help:"What the resource has written, such as Secret/app. Earlier operators report neither this nor workloads."`
+	Target     string            `json:"target,omitempty" help:"What the resource has written, such as Secret/app."`
 	Workloads  []Workload        `json:"workloads,omitempty"`
 	Incomplete string            `json:"incomplete,omitempty" help:"Why workloads may be missing: unavailable, truncated or copies."`
 }

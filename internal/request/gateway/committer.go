@@ -75,7 +75,7 @@ func (p passwords) Generate(ctx context.Context, policy string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	if !e.Exists() { // older releases stored names in lower case
+	if !e.Exists() { // an old policy's name is stored in lower case
 		e, err = p.tx.Get(ctx, password.Key(p.ns, strings.ToLower(policy)))
 		if err != nil {
 			return "", err

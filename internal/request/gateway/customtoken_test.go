@@ -165,8 +165,8 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 	}
 }
 
-// After a rollback, the earlier release rejects a custom token, and lets an administrator create it again.
-func TestTokenCreatedAgainAfterARollbackRevivesNothing(t *testing.T) {
+// Old data may have a token under its hash, and an older one with the same value in the index.
+func TestSecondTokenWithOneValueRevivesNothing(t *testing.T) {
 	for _, path := range []string{"auth/token/revoke", "auth/token/revoke-orphan", ""} { // "" lets it expire
 		activetest.RunWithLeases(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
 			c := customTokens{Server: s}

@@ -13,7 +13,7 @@ func (v *visit) warnIgnoredParams(out *Response) {
 		return
 	}
 
-	// Only an unknown parameter in the body turns a 204 into a 200. Clients of earlier releases expect a 204 otherwise.
+	// Only an unknown parameter in the body turns a 204 into a 200. Clients expect a 204 otherwise.
 	hasNoEnvelope := out.Empty || out.Raw != nil
 	if hasNoEnvelope && len(v.ignored) == 0 {
 		return

@@ -16,7 +16,7 @@ const (
 	// overdueAfter is how long an item may be due before it counts as stuck. If a system hangs, most of its items wait for
 	// a worker, and record no failure.
 	overdueAfter = rotation.MaxBackoff
-	// retryHorizon is the longest delay with which any release has queued the retry of a rotation.
+	// retryHorizon is the longest delay with which the retry of a rotation may be queued, in old data too.
 	retryHorizon = 10 * time.Minute
 )
 

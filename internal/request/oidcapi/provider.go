@@ -23,7 +23,7 @@ type provider struct {
 	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may request, in addition to openid."`
 
 	// ID distinguishes the provider from a deleted one with the same name. ID is empty for the built-in provider and for
-	// providers that earlier releases created.
+	// old records.
 	ID string `json:"id,omitempty" param:"-"`
 }
 

@@ -364,7 +364,7 @@ func (s server) storagePrefix(mount string) string {
 	return fmt.Sprint("mount/", s.read("sys/mounts/" + mount)["uuid"], "/")
 }
 
-// An earlier release deletes a secret, and leaves the records that it does not know.
+// In old data, a secret's other records may have outlived it.
 func TestRecordsOfADeletedSecret(t *testing.T) {
 	withServer(t, storage.NewMem(), func(s server) {
 		s.write("secret/metadata/app/db", `{"rotate_after":"1h","expires_at":"1999-01-01"}`)

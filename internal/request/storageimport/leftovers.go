@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// journalKey marks an import that an earlier release did not finish. Earlier releases wrote an import directly to the cluster's
+// journalKey marks an unfinished import in old data. An import was once written directly to the cluster's
 // storage, without staging it.
 const journalKey = "core/import"
 
@@ -18,7 +18,7 @@ type journal struct {
 	Namespace string   `json:"namespace"` // ID of the destination namespace
 }
 
-// handleLeftovers rejects a destination namespace that contains a partial import from an earlier release. It cannot clean up
+// handleLeftovers rejects a destination namespace that contains such a partial import. It cannot clean up
 // there, because the imported tokens and policies cannot be distinguished from the cluster's own. If the partial import is in a
 // namespace other than the destination, handleLeftovers deletes the data of that import's mounts. It skips mounts that are enabled
 // or still being disabled.

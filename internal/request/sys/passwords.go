@@ -45,7 +45,7 @@ func listPasswordPolicies(ctx context.Context, c *call.Call, _ *engine.Request) 
 }
 
 // storedPasswordPolicy returns the name under which the policy of req is stored, or would be created. Names are case-sensitive,
-// but older releases stored "Staff" as "staff". So a name without a policy of its own selects an existing one in lower case.
+// but old data has "Staff" as "staff". So a name without a policy of its own selects an existing one in lower case.
 // A write or delete does so only if that policy's spelling is unknown. The caller then needs access to both names,
 // or "Staff" would bypass a rule for "staff".
 func storedPasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (name string, allowed bool, err error) {

@@ -129,7 +129,7 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	if err := p.Save(ctx, c.Tx, name); err != nil {
 		return nil, err
 	}
-	if in.AllowShared { // an earlier release may have paused it
+	if in.AllowShared { // in old data, its status may have paused it
 		if err := schedule.Unpause(ctx, c.Tx, name); err != nil {
 			return nil, err
 		}

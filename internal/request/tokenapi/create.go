@@ -165,7 +165,7 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 }
 
 // sudoPaths returns the paths on which the caller needs sudo to grant more than it has. create-orphan also needs sudo on
-// create: older releases required sudo on create-orphan for every request, and that never allowed granting other policies.
+// create: existing policies have sudo on create-orphan just to create orphans, which must not allow granting other policies.
 func sudoPaths(req *engine.Request, role *token.Role) []string {
 	own := "auth/token/" + req.Path
 	if role != nil {

@@ -49,7 +49,7 @@ func ParseRecipients(ageKeys, pgpKeys []string) (Recipients, error) {
 
 // parseAge parses an X25519 or a post-quantum hybrid age recipient.
 func parseAge(text string) (age.Recipient, error) {
-	//lint:ignore SA1019 most age keys are of this type, and releases accept them
+	//lint:ignore SA1019 most age keys are of this type
 	if recipient, err := age.ParseX25519Recipient(text); err == nil {
 		return recipient, nil
 	}

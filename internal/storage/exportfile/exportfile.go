@@ -27,7 +27,7 @@ type Header struct {
 	ClusterName   string    `json:"cluster_name"`
 	ClusterID     string    `json:"cluster_id"`
 	ServerVersion string    `json:"server_version"`
-	// Omitted lists the cluster's settings that the export leaves out. It is nil, not empty, if an earlier release wrote the export.
+	// Omitted lists the cluster's settings that the export leaves out. It is nil, not empty, in an old export.
 	Omitted []Setting `json:"omitted,omitzero"`
 }
 

@@ -476,7 +476,7 @@ export interface components {
             reporter: string;
             state: string;
             synced: string;
-            /** @description What the resource has written, such as Secret/app. Earlier operators report neither this nor workloads. */
+            /** @description What the resource has written, such as Secret/app. */
             target?: string;
             version: string;
             /** @description For a resource with several sources, the version of each path. Only reports have this field. */
