@@ -19,7 +19,7 @@ const firstAddition = "ssh authority"
 
 // compareAddition checks a section whose title is not a command.
 func (r *release) compareAddition(t *testing.T, title, want string) {
-	lifetimes := map[string]time.Duration{"chosen token": maxTTL, "provider's keys": 10 * year}
+	lifetimes := map[string]time.Duration{"chosen token": maxTTL, "a user's live token": 700 * time.Hour, "provider's keys": 10 * year}
 	if lifetime, ok := lifetimes[title]; ok && r.outlived(lifetime) {
 		t.Skip("this has expired or been rotated")
 	}
@@ -81,6 +81,17 @@ func (r *release) useAddition(t *testing.T, title string) string {
 
 	case "moved secret":
 		return vault("kv", "get", "-format=env", "secret/prod/shop")
+
+	case "keys":
+		return vault("kv", "get", "-format=json", "-field=data", "secret/apps/shop/keystore")
+	case "password with a newline":
+		return policiesOfLogin(t, anonymous, "newline", "from-echo\n")
+	case "a user's live token":
+		var token api.Secret
+		if err := json.Unmarshal([]byte(r.vault(t, r.given["steady"], "token", "lookup", "-format=json")), &token); err != nil {
+			t.Fatal(err)
+		}
+		return compactJSON(t, token.Data["policies"])
 	}
 
 	t.Fatalf("nothing checks the section %q: add it to useAddition", title)
@@ -95,8 +106,10 @@ func currentCode(t *testing.T, seed string) string {
 	return code
 }
 
-func jsonArray(t *testing.T, values ...any) string {
-	text, err := json.Marshal(values)
+func jsonArray(t *testing.T, values ...any) string { return compactJSON(t, values) }
+
+func compactJSON(t *testing.T, value any) string {
+	text, err := json.Marshal(value)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,4 +157,13 @@ func loginWithoutCode(t *testing.T, client *api.Client) string {
 		t.Fatalf("the login returns %+v, %v", login, err)
 	}
 	return jsonArray(t, login.Auth.ClientToken == "", login.Auth.MFARequirement != nil)
+}
+
+// policiesOfLogin returns, as a JSON array, the policies that a userpass login gets.
+func policiesOfLogin(t *testing.T, client *api.Client, user, password string) string {
+	login, err := client.Logical().WriteWithContext(t.Context(), "auth/userpass/login/"+user, map[string]any{"password": password})
+	if err != nil || login == nil || login.Auth == nil {
+		t.Fatalf("the login returns %+v, %v", login, err)
+	}
+	return compactJSON(t, login.Auth.Policies)
 }

@@ -28,7 +28,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
@@ -48,12 +47,14 @@ type release struct {
 	lacks  string    // the title of a section in expected.txt whose data was written after the backup
 }
 
+// storedAt lists the data sets in testdata.
 var storedAt = map[string]time.Time{
-	"e0fdd71":  time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC),
-	"8b17094":  time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC),
-	"96dfe09b": time.Date(2026, 12, 29, 9, 52, 0, 0, time.UTC),
-	"b1d21557": time.Date(2026, 12, 31, 8, 14, 0, 0, time.UTC),
-	"c61b628d": time.Date(2027, 1, 3, 3, 10, 0, 0, time.UTC),
+	"e0fdd71":   time.Date(2026, 12, 20, 14, 3, 0, 0, time.UTC),
+	"8b17094":   time.Date(2026, 12, 26, 4, 42, 0, 0, time.UTC),
+	"96dfe09b":  time.Date(2026, 12, 29, 9, 52, 0, 0, time.UTC),
+	"b1d21557":  time.Date(2026, 12, 31, 8, 14, 0, 0, time.UTC),
+	"c61b628d":  time.Date(2027, 1, 3, 3, 10, 0, 0, time.UTC),
+	"ca12fa1bb": time.Date(2027, 1, 9, 1, 32, 0, 0, time.UTC),
 }
 
 const (
@@ -221,7 +222,7 @@ func removeScheduledBackups(t *testing.T) {
 func TestDataOfReleases(t *testing.T) {
 	t.Cleanup(func() { removeScheduledBackups(t) })
 
-	for _, commit := range former.Releases() {
+	for commit := range storedAt {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
 			r := load(t, commit)

@@ -52,22 +52,33 @@ func TestScheduledBackupsOfB1d21557(t *testing.T) {
 	}
 }
 
-// The scheduled backup of a release's data is listed, verified and restored.
+// backup describes the backups.tgz of a release.
+type backup struct {
+	commit    string
+	snapshots int
+	newest    string // the end of that snapshot's name
+	records   string // of the newest snapshot
+	schedule  string // its name in the snapshot
+	lacks     string // see release.lacks
+}
+
+// The scheduled backups of a release's data are listed and verified, and the newest is restored.
 func TestBackupsOfReleases(t *testing.T) {
-	for _, backup := range []struct{ commit, schedule, records, lacks string }{
-		{"b1d21557", "dir", "1364 records", ""},
-		{"c61b628d", "local", "1379 records", "vault read sys/quotas/rate-limit/wide"},
+	for _, b := range []backup{
+		{"b1d21557", 1, ".snap", "1364 records", "dir", ""},
+		{"c61b628d", 1, "_442.snap", "1379 records", "local", "vault read sys/quotas/rate-limit/wide"},
+		{"ca12fa1bb", 2, "_454.snap", "1398 records", "local", ""},
 	} {
-		t.Run(backup.commit, func(t *testing.T) {
+		t.Run(b.commit, func(t *testing.T) {
 			t.Parallel()
-			r := load(t, backup.commit)
-			r.lacks = backup.lacks
-			testBackup(t, r, backup.schedule, backup.records)
+			r := load(t, b.commit)
+			r.lacks = b.lacks
+			testBackup(t, r, b)
 		})
 	}
 }
 
-func testBackup(t *testing.T, r *release, schedule, records string) {
+func testBackup(t *testing.T, r *release, b backup) {
 	dir := t.TempDir()
 	if err := unpack(filepath.Join(r.dir, "backups.tgz"), dir); err != nil {
 		t.Fatal(err)
@@ -80,17 +91,20 @@ func testBackup(t *testing.T, r *release, schedule, records string) {
 			Selected  string
 		}
 		r.vaultJSON(t, &listing, "operator", "raft", "snapshot", "list", "-format=json", url)
-		if len(listing.Snapshots) != 1 || listing.Selected != listing.Snapshots[0].URL {
-			t.Fatalf("the listing does not select the only snapshot: %+v", listing)
+		if len(listing.Snapshots) != b.snapshots || !strings.HasSuffix(listing.Selected, b.newest) {
+			t.Fatalf("the listing does not select the newest of %d snapshots: %+v", b.snapshots, listing)
+		}
+		for _, older := range listing.Snapshots[1:] {
+			r.verifyFile(t, older.URL)
 		}
 
 		report := r.verifyFile(t, listing.Selected)
-		if !strings.Contains(report, records) || !strings.Contains(report, "n300/kv/") {
+		if !strings.Contains(report, b.records) || !strings.Contains(report, "n300/kv/") {
 			t.Errorf("the report lacks records or the last namespace:\n%s", report)
 		}
 
 		r.vault(t, "", "operator", "raft", "snapshot", "restore", url)
-		deleteSchedule(t, n, schedule)
+		deleteSchedule(t, n, b.schedule)
 		r.unseal(t) // after a restore, the auto seal is not enough
 		return nil
 	})
