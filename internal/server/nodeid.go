@@ -8,8 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/node"
@@ -29,7 +28,7 @@ func ResolveNodeID(s Storage) (string, error) {
 		return s.NodeID, nil
 	}
 	if s.Type == "inmem" {
-		return uuid.NewString(), nil
+		return uuid.NewV4().String(), nil
 	}
 	path := filepath.Join(s.Path, nodeIDFile)
 	stored, err := os.ReadFile(path)
@@ -50,7 +49,7 @@ func ResolveNodeID(s Storage) (string, error) {
 	if err := os.MkdirAll(s.Path, 0o700); err != nil {
 		return "", fmt.Errorf("node id: %w", err)
 	}
-	id := cmp.Or(s.PodName, uuid.NewString())
+	id := cmp.Or(s.PodName, uuid.NewV4().String())
 	if err := atomicfile.Write(path, []byte(id+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("node id: %w", err)
 	}
@@ -68,6 +67,6 @@ func locateData(nc *node.Config, s Storage) (err error) {
 		return err
 	}
 	stored, err := nc.Volume.NodeID()
-	nc.Dir, nc.NodeID = nc.Volume.Dir(), cmp.Or(s.NodeID, stored, s.PodName, uuid.NewString())
+	nc.Dir, nc.NodeID = nc.Volume.Dir(), cmp.Or(s.NodeID, stored, s.PodName, uuid.NewV4().String())
 	return err
 }

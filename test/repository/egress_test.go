@@ -51,7 +51,6 @@ var reviewedLibraries = []string{
 	"github.com/go-webauthn/webauthn/protocol",
 	"github.com/go-webauthn/webauthn/webauthn",
 	"github.com/gomodule/redigo/redis",
-	"github.com/google/uuid",
 	"github.com/hashicorp/go-bexpr",
 	"github.com/hashicorp/go-bexpr/grammar",
 	"github.com/hashicorp/go-hclog",

@@ -2,8 +2,7 @@ package approle
 
 import (
 	"context"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 )
@@ -23,7 +22,7 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 	}
 
 	r := *old
-	r.UID = uuid.NewString()
+	r.UID = uuid.NewV4().String()
 	r.OldKey = ""
 	if live != nil {
 		r.UID = live.UID
@@ -31,7 +30,7 @@ func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engi
 		r.OldKey = live.OldKey
 		r.LocalSecretIDs = live.LocalSecretIDs
 	} else if !r.BindSecretID {
-		r.RoleID = uuid.NewString()
+		r.RoleID = uuid.NewV4().String()
 	}
 
 	result, err := from.Compare(live != nil, live, &r)

@@ -4,8 +4,7 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/auth"
 	"github.com/strongroom/strongroom/internal/engine"
@@ -62,7 +61,7 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	r := param.New[role]()
-	r.UID, r.RoleID = uuid.NewString(), uuid.NewString()
+	r.UID, r.RoleID = uuid.NewV4().String(), uuid.NewV4().String()
 	if old != nil {
 		*r = *old
 	}

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-secure-stdlib/strutil"
 
 	"github.com/strongroom/strongroom/internal/auth"
@@ -90,7 +90,7 @@ func (ids *secretIDs) routes() []engine.Route {
 }
 
 func (ids *secretIDs) generate(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	return ids.register(ctx, req, uuid.NewString())
+	return ids.register(ctx, req, uuid.NewV4().String())
 }
 
 func (ids *secretIDs) custom(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -155,7 +155,7 @@ func (r *role) newSecretID(d engine.Data, mount engine.Mount) (*secretID, error)
 	}
 	now := time.Now()
 	s := &secretID{
-		Accessor: uuid.NewString(), Created: now.UnixNano(), Updated: now.UnixNano(), TTL: r.SecretIDTTL, Uses: r.SecretIDNumUses,
+		Accessor: uuid.NewV4().String(), Created: now.UnixNano(), Updated: now.UnixNano(), TTL: r.SecretIDTTL, Uses: r.SecretIDNumUses,
 		CIDRs: w.CIDRs, TokenCIDRs: w.TokenCIDRs,
 	}
 	if w.Uses != nil {

@@ -11,8 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -133,7 +133,7 @@ func newNonce(term uint64) string {
 // nonceTerm returns the term that newNonce encoded, or false for any other string.
 func nonceTerm(nonce string) (uint64, bool) {
 	u, err := uuid.Parse(nonce)
-	if err != nil || u.Version() != 8 {
+	if err != nil || u[6]>>4 != 8 { // the version
 		return 0, false
 	}
 	return binary.BigEndian.Uint64(append([]byte{0, 0}, u[:6]...)), true

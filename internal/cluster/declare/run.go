@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -183,7 +183,7 @@ func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, 
 	if err != nil {
 		return nil, allowed, err
 	}
-	q := &gateway.Request{ID: uuid.NewString(), Operation: op, Path: path, Token: text(m["token"])}
+	q := &gateway.Request{ID: uuid.NewV4().String(), Operation: op, Path: path, Token: text(m["token"])}
 	if q.Token == "" {
 		q.Caller = r.caller()
 	}

@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -371,7 +371,7 @@ func enrollmentError(ctx context.Context, err error) error {
 
 // newClusterName returns the new cluster's name and a new ID.
 func (f *Founder) newClusterName() member.Name {
-	name := member.Name{Name: f.ClusterName, ID: uuid.NewString()}
+	name := member.Name{Name: f.ClusterName, ID: uuid.NewV4().String()}
 	if name.Name == "" {
 		var b [4]byte
 		rand.Read(b[:])

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"os"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -179,7 +179,7 @@ func (e EmergencyToken) issue(ctx context.Context, nodeID string) (token secret.
 		return nil, storage.ErrNotLeader
 	}
 
-	req := &gateway.Request{ID: uuid.NewString(), Operation: engine.Update, Path: "sys/emergency-token/" + nodeID}
+	req := &gateway.Request{ID: uuid.NewV4().String(), Operation: engine.Update, Path: "sys/emergency-token/" + nodeID}
 	err = session.Record(ctx, req, func() (json.RawMessage, error) {
 		if err := refuseWithKeyHolders(ctx, m); err != nil { // the standby's copy may be behind
 			return nil, err

@@ -14,8 +14,7 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -178,7 +177,7 @@ func Spelling(names, folded []string) []string {
 	return written
 }
 
-func newID() string { return uuid.NewString() }
+func newID() string { return uuid.NewV4().String() }
 
 func now() int64 { return time.Now().UnixNano() }
 

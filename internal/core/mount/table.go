@@ -12,8 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -71,7 +70,7 @@ func (e Entry) Fixed() bool {
 func NewEntry(path, kind, description string, options map[string]string) Entry {
 	var b [4]byte
 	rand.Read(b[:])
-	e := Entry{Path: path, Type: kind, Description: description, Options: options, Accessor: kind + "_" + hex.EncodeToString(b[:]), UUID: uuid.NewString()}
+	e := Entry{Path: path, Type: kind, Description: description, Options: options, Accessor: kind + "_" + hex.EncodeToString(b[:]), UUID: uuid.NewV4().String()}
 	if e.Auth() {
 		e.Accessor = "auth_" + e.Accessor
 	}

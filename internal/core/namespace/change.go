@@ -11,8 +11,7 @@ import (
 	"path"
 	"strings"
 	"unicode"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -86,7 +85,7 @@ func (t *Tree) Create(ctx context.Context, tx *storage.Tx, parent *Namespace, na
 	if err := t.put(ctx, tx, *n); err != nil {
 		return nil, false, err
 	}
-	return n, true, storage.PutJSON(tx, recordPrefix+n.ID, Record{UUID: uuid.NewString(), CustomMetadata: metadata})
+	return n, true, storage.PutJSON(tx, recordPrefix+n.ID, Record{UUID: uuid.NewV4().String(), CustomMetadata: metadata})
 }
 
 // SetMetadata gives n that metadata in the place of what it has.

@@ -15,9 +15,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/param"
@@ -138,7 +138,7 @@ func NewPair(algorithm string) (Pair, error) {
 		return Pair{}, fmt.Errorf("oidc: generate a key: %w", err)
 	}
 
-	p := Pair{ID: uuid.NewString(), Algorithm: algorithm}
+	p := Pair{ID: uuid.NewV4().String(), Algorithm: algorithm}
 	p.Private, err = x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
 		return p, err

@@ -5,8 +5,7 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
@@ -15,7 +14,7 @@ import (
 // newRequest returns a request without data. Plugins expect a connection in every request.
 func newRequest(m engine.Mount, operation, path string) *pluginwire.Request {
 	return &pluginwire.Request{
-		ID:            uuid.NewString(),
+		ID:            uuid.NewV4().String(),
 		Operation:     operation,
 		Path:          validUTF8(path),
 		Data:          "{}",

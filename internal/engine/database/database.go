@@ -15,8 +15,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/engine"
@@ -90,7 +90,7 @@ type backend struct {
 func Factory(env engine.Env) (engine.Engine, error) { return newBackend(env, kinds()), nil }
 
 func newBackend(env engine.Env, kinds map[string]kind) *backend {
-	return &backend{id: uuid.NewString(), logger: env.Logger, kinds: kinds, plugins: env.Databases, servers: newServers()}
+	return &backend{id: uuid.NewV4().String(), logger: env.Logger, kinds: kinds, plugins: env.Databases, servers: newServers()}
 }
 
 // kindOf returns the kind of c. Its open is nil if this server has no such kind.

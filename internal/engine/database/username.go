@@ -7,8 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"text/template"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine/nametemplate"
 )
@@ -59,7 +58,7 @@ func lostRandomPart(t *template.Template, data any, length int) bool {
 		// A condition can take a branch that the real name did not, so n is unchecked. An error counts as no random part.
 		name, _ := nametemplate.Execute(t.Funcs(template.FuncMap{
 			"random": func(n int) string { return strings.Repeat(digit, min(n, maxProbe)) },
-			"uuid":   func() string { return strings.Repeat(digit, len(uuid.Nil.String())) },
+			"uuid":   func() string { return strings.Repeat(digit, len(uuid.Nil().String())) },
 			"truncate": func(n int, s string) string {
 				truncated = truncated || len(s) > n && n >= length
 				return s[:min(n, len(s))]

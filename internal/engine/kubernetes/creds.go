@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"github.com/strongroom/strongroom/internal/engine"
@@ -66,7 +66,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 		is.record = leaseRecord{
 			Objects:  r.objects(in, is.creds.Name),
 			Cluster:  c.id,
-			Mark:     uuid.NewString(),
+			Mark:     uuid.NewV4().String(),
 			Creator:  b.id,
 			Deadline: b.now().Add(b.timeout).Unix() + 1, // rounded up
 		}

@@ -10,8 +10,7 @@ package kubernetes
 import (
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/collection"
@@ -39,7 +38,7 @@ func Factory(engine.Env) (engine.Engine, error) { return newBackend(kube.InPod()
 
 func newBackend(pod kube.Pod) *backend {
 	return &backend{
-		id:       uuid.NewString(),
+		id:       uuid.NewV4().String(),
 		pod:      pod,
 		roles:    collection.New(rolePrefix, "name", collection.FromJSON[role]("kubernetes role")),
 		timeout:  operationTimeout,

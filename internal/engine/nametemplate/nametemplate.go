@@ -16,8 +16,7 @@ import (
 	"text/template"
 	"text/template/parse"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/base/templatelimit"
 )
@@ -80,7 +79,7 @@ func functions() template.FuncMap {
 			return strconv.FormatInt(time.Now().UnixMilli(), 10)
 		},
 		"timestamp": func(layout string) string { return time.Now().UTC().Format(layout) },
-		"uuid":      uuid.NewString,
+		"uuid":      func() string { return uuid.NewV4().String() },
 	})
 }
 

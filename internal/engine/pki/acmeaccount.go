@@ -7,9 +7,9 @@ import (
 	"net/mail"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -70,7 +70,7 @@ func (a *account) key() (*accountKey, error) {
 // loadAccountByURL resolves a JWS kid. The account must belong to the request's directory.
 func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
-	if !ok || uuid.Validate(id) != nil {
+	if !ok || !isUUID(id) {
 		return nil, problemf(accountMissing, "the kid in the JWS header is not the URL of an account in this ACME directory")
 	}
 
@@ -169,7 +169,7 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 		Directory: v.directory.path,
 		Created:   now.Unix(),
 		Used:      now.Unix(),
-		id:        uuid.NewString(),
+		id:        uuid.NewV4().String(),
 	}
 	a.Key, err = json.Marshal(v.key.JSONWebKey)
 	if err != nil {

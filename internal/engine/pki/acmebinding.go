@@ -6,9 +6,9 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"time"
+	"uuid"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/google/uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -42,7 +42,7 @@ func (b *binding) listEntry() bindingListed {
 func newBinding(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	b := &binding{Key: make([]byte, 32), Directory: directoryOf(req).path, Created: time.Now().Unix()}
 	rand.Read(b.Key) // crypto/rand never fails
-	id := uuid.NewString()
+	id := uuid.NewV4().String()
 
 	created := bindingMade{ID: id, Key: base64.RawURLEncoding.EncodeToString(b.Key), bindingListed: b.listEntry()}
 	return &engine.Response{Data: created}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
@@ -75,7 +75,7 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 		return "", err
 	}
 	id := jws.header.KeyID
-	if uuid.Validate(id) != nil {
+	if !isUUID(id) {
 		return "", problemf(unauthorized, "the external account binding key is unknown or has already been used")
 	}
 

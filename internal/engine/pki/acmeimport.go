@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/engine/mountimport"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -125,7 +123,7 @@ func (old *oldAccount) store(req *engine.Request, into mountimport.Target, id st
 	}
 
 	k, err := a.key()
-	if err != nil || uuid.Validate(id) != nil {
+	if err != nil || !isUUID(id) {
 		into.ReportLoss("acme/mgmt/account/keyid/"+id,
 			"not imported: this server does not accept the ACME account's key. The ACME client must register a new account")
 		return nil

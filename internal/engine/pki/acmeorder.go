@@ -10,8 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -177,7 +176,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		Replaces: in.Replaces,
 		Profile:  in.Profile,
 		account:  v.account.id,
-		id:       uuid.NewString(),
+		id:       uuid.NewV4().String(),
 	}
 	for _, i := range in.Identifiers {
 		authz, err := i.parse()
@@ -210,7 +209,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 // loadOrder finds only orders of the account that signed the request.
 func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, error) {
 	o := &acmeOrder{account: v.account.id, id: id}
-	if uuid.Validate(id) != nil {
+	if !isUUID(id) {
 		return nil, orderNotFound()
 	}
 

@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/base/templatelimit"
 	"github.com/strongroom/strongroom/internal/engine"
@@ -108,12 +107,17 @@ func checkName(name string, taken bool, what string) error {
 		return nil
 	case name == "default":
 		return engine.Invalidf("the name \"default\" always refers to the default %s: choose another name", what)
-	case !validName(name) || uuid.Validate(name) == nil:
+	case !validName(name) || isUUID(name):
 		return engine.Invalidf("%s name is invalid: use only letters, digits, \"_\", \"-\" and \".\". The name must not be a UUID, and must not start or end with \"-\" or \".\"", what)
 	case taken:
 		return engine.Invalidf("%s name already in use", what)
 	}
 	return nil
+}
+
+func isUUID(text string) bool {
+	_, err := uuid.Parse(text)
+	return err == nil
 }
 
 // checkIssuerName refuses name for the issuer id ("" for a new one).

@@ -12,8 +12,7 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -177,7 +176,7 @@ func (c *config) addIssuer(v storage.View, cert *x509.Certificate, name, crlAlgo
 	if err != nil {
 		return nil, err
 	}
-	e := issuerEntry{ID: uuid.NewString(), Name: name, Print: public}
+	e := issuerEntry{ID: uuid.NewV4().String(), Name: name, Print: public}
 	e.Chain = []string{e.ID}
 	if k := c.keyOf(public); k != nil {
 		e.Key = k.ID

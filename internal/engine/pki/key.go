@@ -15,8 +15,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -76,7 +75,7 @@ func (c *config) addKey(v storage.View, signer crypto.Signer, name string) (*key
 	if err != nil {
 		return nil, fmt.Errorf("pki: encode key: %w", err)
 	}
-	e := keyEntry{ID: uuid.NewString(), Name: name, Type: kindOf(signer.Public()).name, Print: public}
+	e := keyEntry{ID: uuid.NewV4().String(), Name: name, Type: kindOf(signer.Public()).name, Print: public}
 	v.Put(keyPrefix+e.ID, der)
 	c.Keys = append(c.Keys, e)
 	if c.DefaultKey == "" {

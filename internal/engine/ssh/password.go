@@ -9,8 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -142,7 +141,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if err != nil {
 		return nil, err
 	}
-	password, err := engine.Once(req, "password", func() (uuid.UUID, error) { return uuid.NewRandom() })
+	password, err := engine.Once(req, "password", func() (uuid.UUID, error) { return uuid.NewV4(), nil })
 	if err != nil {
 		return nil, fmt.Errorf("ssh: generate password: %w", err)
 	}

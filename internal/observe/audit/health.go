@@ -7,8 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // Health is the state of a device on this node.
@@ -96,7 +95,7 @@ func (d *device) isWorkingSince(t time.Time) bool {
 // writeTest uses the path of Vault's test record.
 func (r *recorder) writeTest(ctx context.Context) (err error) {
 	now := time.Now()
-	x := &Exchange{Request: Request{ID: uuid.NewString(), Operation: "update", Path: "sys/audit/test", NamespaceID: "root"}}
+	x := &Exchange{Request: Request{ID: uuid.NewV4().String(), Operation: "update", Path: "sys/audit/test", NamespaceID: "root"}}
 	defer x.release()
 
 	record := r.record(nil, x, nil, "", now)

@@ -9,8 +9,7 @@ import (
 	"maps"
 	"strconv"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/engine"
 )
@@ -29,7 +28,7 @@ type Event struct {
 
 // New is e, which happened to mount when version was written.
 func New(e engine.Event, namespace string, mount engine.Mount, class string, version uint64) *Event {
-	return &Event{Event: e, ID: uuid.NewString(), Time: time.Now(), Version: version, Namespace: namespace, Mount: mount, Class: class}
+	return &Event{Event: e, ID: uuid.NewV4().String(), Time: time.Now(), Version: version, Namespace: namespace, Mount: mount, Class: class}
 }
 
 // path is p, below the mount, from the namespace's root; "" stays "".

@@ -3,8 +3,7 @@ package gateway
 import (
 	"context"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -65,7 +64,7 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 		Expires:     time.Now().Add(mfa.PendingTTL).Unix(),
 		Fingerprint: fingerprint,
 	}
-	id := uuid.NewString()
+	id := uuid.NewV4().String()
 	if err := p.Put(EngineRequest(v.Tx, v.Namespace, identityMount), id); err != nil {
 		return false, err
 	}

@@ -8,8 +8,8 @@ import (
 	"io"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/core/namespace"
@@ -141,7 +141,7 @@ func (s *Slot) reserve(schedule, url string) (*entry, error) {
 		return nil, err
 	}
 
-	id := uuid.NewString()
+	id := uuid.NewV4().String()
 	now := time.Now().UTC()
 	e := &entry{table: t, status: Status{
 		ID:        id,

@@ -3,8 +3,7 @@ package mfaapi
 import (
 	"context"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/engine"
@@ -117,7 +116,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 		return nil, err
 	}
 	if e == nil {
-		e = &mfa.Enforcement{ID: uuid.NewString(), Name: name}
+		e = &mfa.Enforcement{ID: uuid.NewV4().String(), Name: name}
 	}
 
 	before := *e

@@ -7,8 +7,7 @@ import (
 	"context"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/mfa"
 	"github.com/strongroom/strongroom/internal/core/passkey"
@@ -154,7 +153,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Method, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
-		return &mfa.Method{ID: uuid.NewString(), Namespace: c.Namespace}, nil
+		return &mfa.Method{ID: uuid.NewV4().String(), Namespace: c.Namespace}, nil
 	}
 
 	m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, id)

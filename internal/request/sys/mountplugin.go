@@ -2,8 +2,7 @@ package sys
 
 import (
 	"context"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/mount"
@@ -26,7 +25,7 @@ func (r mountRoutes) choosePlugin(ctx context.Context, c *call.Call, req *engine
 		return err
 	}
 
-	chosen := mount.Plugin{Version: version, Backend: uuid.NewString()}
+	chosen := mount.Plugin{Version: version, Backend: uuid.NewV4().String()}
 	if e.Plugin != nil {
 		chosen.Backend = e.Plugin.Backend
 	}

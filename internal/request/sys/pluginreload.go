@@ -4,8 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/catalog"
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
@@ -135,7 +134,7 @@ func (r pluginRoutes) reload(ctx context.Context, req *engine.Request, selected 
 		return nil, err
 	}
 
-	resp := &engine.Response{TopLevel: true, Data: map[string]any{"reload_id": uuid.NewString()}}
+	resp := &engine.Response{TopLevel: true, Data: map[string]any{"reload_id": uuid.NewV4().String()}}
 	if !found {
 		resp.Warnings = []string{"Nothing was restarted, because the request matches no external plugin that is in use."}
 	}

@@ -9,8 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/engine"
@@ -191,7 +190,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 		if have, ok := rules.Find(kind, r.Name); ok {
 			r = *have
 		}
-		r.ID = uuid.NewString()
+		r.ID = uuid.NewV4().String()
 		wasGlobal := r.Path == "" // or new
 		if in.Path != nil {
 			r.Path = strings.TrimPrefix(*in.Path, "/")

@@ -3,8 +3,7 @@ package sys
 import (
 	"context"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
@@ -94,7 +93,7 @@ func remount(ctx context.Context, c *call.Call, req *engine.Request, leases Leas
 	if _, err := storage.GetJSON(ctx, c.Tx, movesKey(c.Namespace), &kept); err != nil {
 		return nil, err
 	}
-	m := move{ID: uuid.NewString(), From: from, To: to}
+	m := move{ID: uuid.NewV4().String(), From: from, To: to}
 	if mounted := c.Routing.All()[from]; mounted != nil && revokesOnMove(mounted) {
 		m.Mount = mounted.Entry.UUID
 		m.revocation(c.Namespace).Add(c.Tx)

@@ -6,10 +6,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/base/timing"
-
-	"github.com/google/uuid"
 )
 
 // After any steps, a deadline and its children say what those of context.WithDeadline say.
@@ -55,7 +54,7 @@ func TestBuffersAreWiped(t *testing.T) {
 
 func TestRequestIDIsAUUID(t *testing.T) {
 	id, err := uuid.Parse(requestID())
-	if err != nil || id.Version() != 4 || id.Variant() != uuid.RFC4122 || id.String() == requestID() {
+	if err != nil || id[6]>>4 != 4 || id[8]>>6 != 0b10 || id.String() == requestID() {
 		t.Errorf("%v, %v", id, err)
 	}
 }

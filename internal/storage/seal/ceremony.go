@@ -6,8 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -109,7 +108,7 @@ func (c *Ceremony) AddNew(share []byte, threshold int) (Key, error) {
 		}
 	}
 	if c.nonce == "" {
-		c.nonce = uuid.NewString()
+		c.nonce = uuid.NewV4().String()
 	}
 	c.shares = append(c.shares, bytes.Clone(share))
 	if len(c.shares) < threshold {
