@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/shell"
 )
 
 // A startupFile has the line to install, and then those of earlier releases, which -autocomplete-uninstall must find too.
@@ -39,16 +41,17 @@ func installCompletion(sys IO, program string, install bool) error {
 	}
 
 	done := 0
-	for _, shell := range startupFiles(ShellQuote(self), program) {
-		changed, err := editLine(filepath.Join(home, shell.file), shell.lines, install)
+	unquoted := startupFiles(self, program) // an installed line may lack the quotes, if the path has a character such as "@" or "é"
+	for i, startup := range startupFiles(shell.Quote(self), program) {
+		changed, err := editLine(filepath.Join(home, startup.file), slices.Concat(startup.lines, unquoted[i].lines), install)
 		if err != nil {
-			return Usagef("Error changing %s: %w", shell.file, err)
+			return Usagef("Error changing %s: %w", startup.file, err)
 		}
 		if changed {
 			done++
 		}
 	}
-	changed, err := editFishFile(home, fmt.Sprintf(fishCompletion, program, ShellQuote(self)), program, install)
+	changed, err := editFishFile(home, fmt.Sprintf(fishCompletion, program, shell.Quote(self)), program, install)
 	if err != nil {
 		return Usagef("Error changing fish's completions: %w", err)
 	}

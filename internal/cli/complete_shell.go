@@ -152,4 +152,4 @@ func escapeWithin(quote rune, text string) string {
 	return b.String()
 }
 
-func needsEscape(r rune) bool { return ShellQuote(string(r)) != string(r) }
+func needsEscape(r rune) bool { return strings.ContainsRune(" '\"\\$`&|;<>()*?[]#~!{}\t\n", r) }

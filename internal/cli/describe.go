@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/base/shell"
 )
 
 // IsInterceptedRequest reports whether err holds a request that -output-curl-string or -output-policy intercepted.
@@ -66,7 +68,7 @@ func curlCommand(c *Call, r *api.OutputStringError) (string, error) {
 	}
 	for _, file := range tlsFiles {
 		if file.path != "" {
-			words = append(words, file.flag, singleQuoted(file.path))
+			words = append(words, file.flag, shell.SingleQuote(file.path))
 		}
 	}
 
@@ -76,7 +78,7 @@ func curlCommand(c *Call, r *api.OutputStringError) (string, error) {
 			case name == api.AuthHeaderName:
 				words = append(words, "-H", `"`+name+`: $(`+c.printTokenCommand()+`)"`)
 			case strings.ContainsAny(line, "\"$`\\!"):
-				words = append(words, "-H", singleQuoted(line))
+				words = append(words, "-H", shell.SingleQuote(line))
 			default:
 				words = append(words, "-H", `"`+line+`"`)
 			}
@@ -84,19 +86,17 @@ func curlCommand(c *Call, r *api.OutputStringError) (string, error) {
 	}
 
 	if c.Upload != "" {
-		words = append(words, "--data-binary", singleQuoted("@"+c.Upload))
+		words = append(words, "--data-binary", shell.SingleQuote("@"+c.Upload))
 	} else if len(body) > 0 {
-		words = append(words, "-d", singleQuoted(string(body)))
+		words = append(words, "-d", shell.SingleQuote(string(body)))
 	}
 
 	url := r.URL.String()
 	if strings.ContainsAny(url, "&;$()'*![]") {
-		url = singleQuoted(url)
+		url = shell.SingleQuote(url)
 	}
 	return strings.Join(append(words, url), " "), nil
 }
-
-func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'"'"'`) + "'" }
 
 // PolicyRule is one path block of a policy.
 type PolicyRule struct {

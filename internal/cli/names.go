@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/strongroom/strongroom/internal/base/shell"
 )
 
 const brailleBlank = '\u2800'
@@ -65,9 +67,13 @@ func (sys IO) ReportName(name string) string {
 }
 
 // ShellWord quotes an argument of a suggested command, so that it is both visible and safe to paste.
+// It leaves "" empty, as in -namespace=.
 func ShellWord(text string) string {
+	if text == "" {
+		return ""
+	}
 	if !strings.ContainsFunc(text, IsInvisible) {
-		return ShellQuote(text)
+		return shell.Quote(text)
 	}
 
 	var word strings.Builder
@@ -103,12 +109,4 @@ func VisibleName(name string) string {
 		return strconv.Quote(name)
 	}
 	return Printable(name)
-}
-
-// ShellQuote is text as one word of a shell.
-func ShellQuote(text string) string {
-	if !strings.ContainsAny(text, " '\"\\$`&|;<>()*?[]#~!{}\t\n") {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

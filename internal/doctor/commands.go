@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"net"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/shell"
 )
 
 const (
@@ -123,10 +125,10 @@ func (c commands) declareAudit(path, file string) string {
 		`printf '\n`+block+`\n' >> <CONFIG_FILE>  # on every node, then send it SIGHUP`)
 }
 
-// quote makes s one shell word. It leaves "" empty.
+// quote makes s one shell word. It leaves "" empty, so that the caller can substitute a placeholder.
 func quote(s string) string {
-	if strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:") == "" {
-		return s
+	if s == "" {
+		return ""
 	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	return shell.Quote(s)
 }

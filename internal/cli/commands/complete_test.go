@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cli"
+	"github.com/strongroom/strongroom/internal/base/shell"
 	"github.com/strongroom/strongroom/test/helpers/clitest"
 )
 
@@ -113,7 +113,7 @@ func TestUninstallFindsReleasedLine(t *testing.T) {
 	}
 	term := clitest.NewTerminal(t, nil)
 	path := filepath.Join(term.Env["HOME"], ".zshrc")
-	released := "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + cli.ShellQuote(self) + " vault\n"
+	released := "autoload -U +X bashcompinit && bashcompinit && complete -o nospace -C " + shell.Quote(self) + " vault\n"
 	if err := os.WriteFile(path, []byte(released), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -162,13 +162,5 @@ func TestInstallCompletion(t *testing.T) {
 	}
 	if read(".bashrc") != "export A=1\n" || read(".zshrc") != "" || read(".config/fish/completions/vault.fish") != "" {
 		t.Errorf("left behind: %q, %q", read(".bashrc"), read(".zshrc"))
-	}
-}
-
-func TestQuote(t *testing.T) {
-	for text, want := range map[string]string{"/usr/bin/vault": "/usr/bin/vault", "/My Files/it's": `'/My Files/it'\''s'`} {
-		if got := cli.ShellQuote(text); got != want {
-			t.Errorf("%s", got)
-		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
 
+	"github.com/strongroom/strongroom/internal/base/shell"
 	"github.com/strongroom/strongroom/internal/usertext"
 )
 
@@ -194,7 +195,7 @@ func (m *migration) sealed(each object) {
 func (m *migration) adoptCommand(namespace, secret string) string {
 	command := m.command("strongroom adopt", namespace, secret)
 	if m.mount != "secret" {
-		command += " -mount " + shellQuote(m.mount)
+		command += " -mount " + shell.SingleQuote(m.mount)
 	}
 	return command
 }
@@ -216,15 +217,13 @@ func (m *migration) command(verb, namespace, name string) string {
 	}
 
 	if m.kubeconfig != "" {
-		command += " --kubeconfig " + shellQuote(m.kubeconfig)
+		command += " --kubeconfig " + shell.SingleQuote(m.kubeconfig)
 	}
 	if m.context != "" {
-		command += " --context " + shellQuote(m.context)
+		command += " --context " + shell.SingleQuote(m.context)
 	}
 	return command
 }
-
-func shellQuote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
 // lost are the fields of a spec that are not carried over.
 func lost(what string, spec object, known ...string) []string {

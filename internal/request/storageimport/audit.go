@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/shell"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -78,29 +78,20 @@ func (r *importRun) importAuditDevice(ctx context.Context, ns *oldNamespace, w *
 
 // enableCommand returns the command line that enables d. It omits the options that can contain credentials.
 func (d *oldDevice) enableCommand() string {
-	words := []string{"vault", "audit", "enable", "-path=" + shellQuote(strings.TrimSuffix(d.Path, "/"))}
+	words := []string{"vault", "audit", "enable", "-path=" + shell.Quote(strings.TrimSuffix(d.Path, "/"))}
 	if d.Description != "" {
-		words = append(words, "-description="+shellQuote(d.Description))
+		words = append(words, "-description="+shell.Quote(d.Description))
 	}
 	if d.Local {
 		words = append(words, "-local")
 	}
 
-	words = append(words, shellQuote(d.Type))
+	words = append(words, shell.Quote(d.Type))
 	options := audit.Spec{Options: d.Options}.Redacted().Options
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		words = append(words, shellQuote(name)+"="+shellQuote(options[name]))
+		words = append(words, shell.Quote(name)+"="+shell.Quote(options[name]))
 	}
 	return strings.Join(words, " ")
-}
-
-var shellWord = regexp.MustCompile(`^[\w./:,@+-]+$`)
-
-func shellQuote(word string) string {
-	if shellWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 func (r *importRun) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/backup/offsite"
+	"github.com/strongroom/strongroom/internal/base/shell"
 	"github.com/strongroom/strongroom/internal/cli"
 	"github.com/strongroom/strongroom/internal/doctor"
 )
@@ -23,14 +24,14 @@ func describeCopies(c *cli.Call, refusal string, choices []offsite.Snapshot) str
 	command := strings.Join(append([]string{"vault operator raft snapshot restore"}, c.AddressFlags()...), " ")
 	c.Flags.Visit(func(f *flag.Flag) {
 		if slices.Contains(kept, f.Name) {
-			command += " -" + f.Name + "=" + cli.ShellQuote(f.Value.String())
+			command += " -" + f.Name + "=" + shell.Quote(f.Value.String())
 		}
 	})
 
 	lines = append(lines, "", "To list the secrets that differ:", "#   "+doctor.DiffCommand(choices[0].URL, choices[1].URL))
 	lines = append(lines, "To choose, run one of these commands without its #:")
 	for _, s := range choices {
-		lines = append(lines, "#   "+command+" "+cli.ShellQuote(cli.Printable(s.URL)))
+		lines = append(lines, "#   "+command+" "+shell.Quote(cli.Printable(s.URL)))
 	}
 	lines = append(lines, "If the server waits in a restore block, set that block's url instead (with Helm, server.restore.url).")
 	lines = append(lines, "To keep the data of a running cluster, follow docs/operations/backup.md#choose-between-two-copies")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/shell"
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
@@ -38,7 +39,7 @@ func newEditor(sys cli.IO) (*editor, error) {
 		return nil, cli.Usagef("There is no terminal for vi: set VISUAL or EDITOR to an editor that needs none.")
 	}
 	if _, err := exec.LookPath(command); err == nil { // a path may have unquoted spaces
-		command = cli.ShellQuote(command)
+		command = shell.Quote(command)
 	}
 
 	dir, err := createEditorDir(sys)

@@ -137,7 +137,7 @@ func TestRememberedLoginStaysOnItsServer(t *testing.T) {
 	l := typing(clitest.NewLaptop(t), password)
 	l.Expect(0, "context add -address="+own.URL+" prod")
 	typing(l.With("USER=@ada"), password).Expect(0, "login -method=ldap")
-	l.Expect(0, "login", "username=@ada", "Success!")
+	l.Expect(0, "login", "username='@ada'", "Success!")
 
 	typing(l.With("VAULT_ADDR="+other.URL), "a-token").Expect(0, "login", tokenPrompt)
 
