@@ -13,6 +13,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/client/serverconfig"
 )
 
@@ -102,14 +103,7 @@ func (e *exporter) recordOmission(path, format string, args ...any) {
 }
 
 // sanitizeLine keeps text from the server on one line, so that it cannot escape a YAML comment or control a terminal.
-func sanitizeLine(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return unicode.ReplacementChar
-	}, text)
-}
+func sanitizeLine(text string) string { return printable.Replace(text, unicode.ReplacementChar) }
 
 // omitIfRefused records the server's refusal of one path. Any other error aborts the export.
 func (e *exporter) omitIfRefused(path, capability string, err error) error {

@@ -7,10 +7,10 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
-	"unicode"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/internal/accessreport"
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 // ExplainPath is the API path that explains a request of the calling token.
@@ -63,10 +63,8 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 	}
 
 	// A tenant chooses the server, so its text must not control a terminal or imitate the command.
-	words := strings.FieldsFunc(truncate(strings.Join(sentences, " "), maxText), func(r rune) bool {
-		return r == ' ' || r == '`' || !unicode.IsPrint(r)
-	})
-	return Explanation{Text: strings.Join(words, " "), Command: explainCommand(role, request)}
+	text := printable.Line(strings.ReplaceAll(truncate(strings.Join(sentences, " "), maxText), "`", " "))
+	return Explanation{Text: text, Command: explainCommand(role, request)}
 }
 
 // explainCommand returns the CLI command that prints the details.

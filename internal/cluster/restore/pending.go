@@ -8,15 +8,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
-	"unicode"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
@@ -75,14 +74,7 @@ func newRecord(c *snapshot.Checked, source string) *record {
 }
 
 // sanitizeText makes a string from an unverified snapshot safe for logs and terminals.
-func sanitizeText(text string) string {
-	return fmt.Sprintf("%.64s", strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return '?'
-		}
-		return r
-	}, text))
-}
+func sanitizeText(text string) string { return fmt.Sprintf("%.64s", printable.Replace(text, '?')) }
 
 var errAltered = errors.New("the snapshot was altered after it was taken")
 

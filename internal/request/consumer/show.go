@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 // sound says whether the entry is of the form that it should have: names that Kubernetes could give, paths that the API could
@@ -16,12 +16,12 @@ func (e Entry) sound() bool {
 		return false
 	}
 	for _, name := range []string{e.Namespace, e.Name} {
-		if len(name) > maxName || !printable(name) {
+		if len(name) > maxName || !printable.Valid(name) {
 			return false
 		}
 	}
 	for _, p := range e.Paths {
-		if len(p) > maxPath || !printable(p) || !canonical(p) {
+		if len(p) > maxPath || !printable.Valid(p) || !canonical(p) {
 			return false
 		}
 	}
@@ -39,7 +39,7 @@ func (e Entry) hasValidTarget() bool {
 	if len(e.Versions) > maxVersions || len(e.Workloads) > maxWorkloads {
 		return false
 	}
-	if len(e.Target) > maxText+maxName || !printable(e.Target) || !Printable(e.Incomplete) {
+	if len(e.Target) > maxText+maxName || !printable.Valid(e.Target) || !Printable(e.Incomplete) {
 		return false
 	}
 
@@ -54,7 +54,7 @@ func (e Entry) hasValidTarget() bool {
 // isValid refuses slashes, with which a workload could pass for another namespace's.
 func (w Workload) isValid() bool {
 	isName := func(s string) bool {
-		return s != "" && len(s) <= maxName && printable(s) && !strings.ContainsAny(s, "/ ")
+		return s != "" && len(s) <= maxName && printable.Valid(s) && !strings.ContainsAny(s, "/ ")
 	}
 	return isName(w.Kind) && isName(w.Name) && Printable(w.State) && Printable(w.Version)
 }
@@ -70,11 +70,7 @@ func canonical(p string) bool {
 }
 
 // Printable says whether a text is one that people can be shown, of at most 128 bytes.
-func Printable(text string) bool { return len(text) <= maxText && printable(text) }
-
-func printable(text string) bool {
-	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) })
-}
+func Printable(text string) bool { return len(text) <= maxText && printable.Valid(text) }
 
 // cost is about how many bytes of memory the resource takes.
 func (r *Resource) cost() int {

@@ -6,7 +6,8 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode"
+
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 type status string
@@ -71,22 +72,12 @@ func (r result) print(w io.Writer, format string) {
 
 func (r result) printTree(w io.Writer, indent string) {
 	label := map[status]string{statusSkipped: "skipped", statusOK: "success", statusWarn: "warning", statusFail: "failure"}[r.Status]
-	fmt.Fprintf(w, "%s[ %s ] %s\n", indent, label, printable(strings.TrimSuffix(r.Name+": "+r.Message, ": ")))
+	fmt.Fprintf(w, "%s[ %s ] %s\n", indent, label, printable.Replace(strings.TrimSuffix(r.Name+": "+r.Message, ": "), ' '))
 	if r.Advice != "" {
-		fmt.Fprintf(w, "%s            %s\n", indent, printable(r.Advice))
+		fmt.Fprintf(w, "%s            %s\n", indent, printable.Replace(r.Advice, ' '))
 	}
 
 	for _, c := range r.Children {
 		c.printTree(w, indent+"  ")
 	}
-}
-
-// printable blanks control characters, so that text from peers and certificates cannot control the terminal.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s)
 }

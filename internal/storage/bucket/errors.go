@@ -12,9 +12,10 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 // The causes of a failed request, for [errors.Is].
@@ -180,7 +181,7 @@ func sanitize(text string, secrets ...string) string {
 		}
 	}
 
-	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+	text = printable.Line(text)
 	if len(text) > 200 {
 		text = strings.ToValidUTF8(text[:200], "") + "..."
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 func (a *adoption) name() string { return fullName(a.secret) }
@@ -15,7 +17,7 @@ func (a *adoption) name() string { return fullName(a.secret) }
 func (r *adoptRun) printPlan(all []*adoption) {
 	fmt.Fprintf(r.Stdout, "Cluster: %s\nServer:  %s\n", r.cluster.host, r.store.client.Address())
 	if namespace := r.store.client.Namespace(); namespace != "" {
-		fmt.Fprintf(r.Stdout, "         in its namespace %s\n", printable(namespace))
+		fmt.Fprintf(r.Stdout, "         in its namespace %s\n", printable.Replace(namespace, ' '))
 	}
 
 	moving := having(all, proceed)
@@ -56,7 +58,7 @@ func (r *adoptRun) printTable(moving []*adoption) {
 		case a.isStored:
 			path += " (has these values already)"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\n", a.name(), printable(string(a.secret.Type)), len(a.secret.Data), path)
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\n", a.name(), printable.Replace(string(a.secret.Type), ' '), len(a.secret.Data), path)
 	}
 	_ = table.Flush() // like the other writes to Stdout
 }
@@ -119,7 +121,7 @@ func (r *adoptRun) printResult(all, attempted []*adoption) {
 		fmt.Fprintln(r.Stdout, "To write the new manifests, repeat the command with -o DIRECTORY.")
 		return
 	}
-	fmt.Fprintf(r.Stdout, "In the same commit, add the new manifests in %s, also to any kustomization.yaml.\n", printable(r.Dir))
+	fmt.Fprintf(r.Stdout, "In the same commit, add the new manifests in %s, also to any kustomization.yaml.\n", printable.Replace(r.Dir, ' '))
 	if r.cluster.versions[fluxSourceGroup] != nil {
 		fmt.Fprintln(r.Stdout, "Keep them out of the Flux Kustomization that installs the operator, or a rebuild fails on their missing CRD.")
 	}

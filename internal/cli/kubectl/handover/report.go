@@ -7,7 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
+
+	"github.com/strongroom/strongroom/internal/base/printable"
 )
 
 // maxNames bounds the names in one line of a report, unless the user must act on each.
@@ -37,16 +38,6 @@ func exitError[T subject](all []T, options Options) error {
 	return nil
 }
 
-// printable keeps text from the cluster or the server on one line, and from controlling the terminal.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text)
-}
-
 // printSection prints a heading and its indented lines, if there are any.
 func printSection(out io.Writer, heading string, lines []string) {
 	if len(lines) == 0 {
@@ -55,7 +46,7 @@ func printSection(out io.Writer, heading string, lines []string) {
 
 	fmt.Fprintf(out, "\n%s\n", heading)
 	for _, line := range lines {
-		fmt.Fprintf(out, "  %s\n", printable(line))
+		fmt.Fprintf(out, "  %s\n", printable.Replace(line, ' '))
 	}
 }
 

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/operator/condition"
 	"github.com/strongroom/strongroom/internal/operator/target"
 	"github.com/strongroom/strongroom/internal/operator/transform"
@@ -163,27 +163,17 @@ func next(now remote, want map[string]string, s self) (step, error) {
 		return write, nil
 	case lost:
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server was taken over by %s (see the secret's custom_metadata key %s): choose another path, or check that resource's deletionPolicy and then delete it", s.path, printable(owner), ownerMark)
+			"%s on the server was taken over by %s (see the secret's custom_metadata key %s): choose another path, or check that resource's deletionPolicy and then delete it", s.path, sanitizeOwner(owner), ownerMark)
 	case owner != "":
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server is managed by %s (see the secret's custom_metadata key %s): choose another path, or set overwrite: true to take over the secret", s.path, printable(owner), ownerMark)
+			"%s on the server is managed by %s (see the secret's custom_metadata key %s): choose another path, or set overwrite: true to take over the secret", s.path, sanitizeOwner(owner), ownerMark)
 	}
 	return "", condition.Problemf(v1beta1.ReasonTargetConflict,
 		"%s already exists on the server, and no VaultPushSecret wrote it: choose another path, or check that nothing else uses that secret, and set overwrite: true to take it over", s.path)
 }
 
-// printable bounds what others wrote.
-func printable(text string) string {
-	if len(text) > 400 {
-		text = text[:400]
-	}
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == utf8.RuneError {
-			return '?'
-		}
-		return r
-	}, text)
-}
+// sanitizeOwner bounds what others wrote.
+func sanitizeOwner(owner string) string { return fmt.Sprintf("%.400s", printable.Replace(owner, '?')) }
 
 func equal(data map[string]any, want map[string]string) bool {
 	if len(data) != len(want) {

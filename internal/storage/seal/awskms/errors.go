@@ -10,11 +10,11 @@ import (
 	"os"
 	"regexp"
 	"strings"
-	"unicode"
 
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/storage/awsauth"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -125,7 +125,7 @@ var secretLike = regexp.MustCompile(`eyJ[\w.-]+|[A-Za-z0-9+/=]{40,}`)
 // sanitize returns one short line without anything that looks like a secret.
 func sanitize(text string) string {
 	text = secretLike.ReplaceAllString(text, "[redacted]")
-	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+	text = printable.Line(text)
 
 	const limit = 400
 	if len(text) > limit {

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -134,6 +134,5 @@ func redact(message string, secrets []string) string {
 		message = message[:maxMessage] + "…"
 	}
 
-	words := strings.FieldsFunc(strings.ToValidUTF8(message, ""), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
-	return strings.Join(words, " ")
+	return printable.Line(strings.ToValidUTF8(message, ""))
 }

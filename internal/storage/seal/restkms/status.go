@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"unicode"
 
+	"github.com/strongroom/strongroom/internal/base/printable"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
@@ -50,8 +50,7 @@ func parseStatus(host string, status int, body []byte) *StatusError {
 
 // oneLine returns at most limit printable characters of s.
 func oneLine(s string, limit int) string {
-	words := strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
-	runes := []rune(strings.Join(words, " "))
+	runes := []rune(printable.Line(s))
 	return string(runes[:min(limit, len(runes))])
 }
 
