@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certreload"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
-	"github.com/strongroom/strongroom/internal/usertext"
 )
 
 // Lifetime and renewal window of the generated certificate. The CA is valid ten times as long as the certificate.
@@ -22,27 +22,26 @@ const (
 
 // certificate is the webhook's serving certificate. If a new certificate is invalid, the webhook keeps serving the last valid one.
 type certificate struct {
-	certFile, keyFile string // empty if the reconcile method loads the certificate from a Secret
-	last              atomic.Pointer[tls.Certificate]
+	files *certreload.Reloader[tls.Certificate] // nil if the reconcile method loads the certificate from a Secret
+	last  atomic.Pointer[tls.Certificate]       // from the Secret
+}
+
+func newCertificate(certFile, keyFile string) certificate {
+	if certFile == "" {
+		return certificate{}
+	}
+	return certificate{files: certreload.KeyPair(certFile, keyFile)}
 }
 
 // get rereads the certificate files for each new connection, so that a renewed certificate applies immediately. This costs
 // little: the API server reuses its connections, so new ones are rare.
-func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	var err error
-	if c.certFile != "" {
-		var pair tls.Certificate
-		pair, err = usertext.KeyPair(c.certFile, c.keyFile)
-		if err == nil {
-			c.last.Store(&pair)
-		}
+func (c *certificate) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if c.files != nil {
+		return c.files.Latest(hello)
 	}
 
 	if last := c.last.Load(); last != nil {
 		return last, nil
-	}
-	if err != nil {
-		return nil, err
 	}
 	return nil, errors.New("there is no certificate yet")
 }

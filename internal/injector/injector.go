@@ -103,7 +103,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		logger:       logger,
 		metrics:      newMetrics(),
 		certRejected: make(chan struct{}, 1),
-		certificate:  certificate{certFile: o.certFile, keyFile: o.keyFile},
+		certificate:  newCertificate(o.certFile, o.keyFile),
 	}, nil
 }
 

@@ -81,7 +81,7 @@ func (s *running) checkCertificates() (readings []doctor.Reading, err error) {
 	}
 
 	for _, c := range s.certs {
-		for _, der := range c.current.Load().Certificates[0].Certificate {
+		for _, der := range c.Current().Certificates[0].Certificate {
 			if cert, err := x509.ParseCertificate(der); err != nil {
 				readings = append(readings, doctor.Reading{Name: c.files.CertFile, Status: doctor.Critical, Text: err.Error()})
 			} else {

@@ -32,7 +32,7 @@ func (s *running) tlsIssuer() doctor.TLSIssuer {
 	}
 
 	for _, c := range s.certs {
-		leaf, err := x509.ParseCertificate(c.current.Load().Certificates[0].Certificate[0])
+		leaf, err := x509.ParseCertificate(c.Current().Certificates[0].Certificate[0])
 		if err != nil || !tlssecret.HasGeneratedIssuer(leaf) {
 			return doctor.IssuedByOther
 		}

@@ -1,14 +1,11 @@
 package server
 
 import (
-	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
 	"net"
-	"os"
-	"sync"
-	"sync/atomic"
 
+	"github.com/strongroom/strongroom/internal/base/certreload"
 	"github.com/strongroom/strongroom/internal/base/tcpport"
 	"github.com/strongroom/strongroom/internal/settings/socket"
 	"github.com/strongroom/strongroom/internal/usertext"
@@ -16,52 +13,8 @@ import (
 
 // Certificates are those that a listener shows and trusts. They come from files, which may change while it serves.
 type Certificates struct {
-	files   ListenerTLS
-	current atomic.Pointer[tls.Config]
-
-	mu   sync.Mutex
-	seen [sha256.Size]byte // of what was in the files when they were last read, good or bad
-}
-
-// Reload reads the certificate, its key and the client CA for connections to come: all of them, or, with an error that names the file, none, and
-// the old ones serve on.
-func (c *Certificates) Reload() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.seen = c.print()
-	config, err := ServerTLS(c.files)
-	if err == nil {
-		c.current.Store(config)
-	}
-	return err
-}
-
-// Follow reloads if there is something else in the files than when they were last read, so that bad ones are an error once. It reads them, instead
-// of asking for their times, as Kubernetes swaps a symbolic link to the folder that a mounted Secret is in.
-func (c *Certificates) Follow() (changed bool, err error) {
-	c.mu.Lock()
-	same := c.seen == c.print()
-	c.mu.Unlock()
-	if same {
-		return false, nil
-	}
-	return true, c.Reload()
-}
-
-// print is a hash of all files. One that cannot be read counts as empty.
-func (c *Certificates) print() (sum [sha256.Size]byte) {
-	h := sha256.New()
-	for _, name := range []string{c.files.CertFile, c.files.KeyFile, c.files.ClientCAFile} {
-		var text []byte
-		if name != "" {
-			text, _ = os.ReadFile(name)
-		}
-		part := sha256.Sum256(text)
-		clear(text)
-		h.Write(part[:])
-	}
-	h.Sum(sum[:0])
-	return sum
+	*certreload.Reloader[tls.Config]
+	files ListenerTLS
 }
 
 // Listen binds l's address. With TLS its connections are *tls.Conn that offer HTTP/2, so http.Server.Serve speaks it. The certificates are nil
@@ -71,7 +24,8 @@ func Listen(l Listener) (net.Listener, *Certificates, error) {
 		ln, err := bind(l)
 		return ln, nil, err
 	}
-	c := &Certificates{files: l.TLS}
+	load := func() (*tls.Config, error) { return ServerTLS(l.TLS) }
+	c := &Certificates{Reloader: certreload.New(load, l.TLS.CertFile, l.TLS.KeyFile, l.TLS.ClientCAFile), files: l.TLS}
 	if err := c.Reload(); err != nil { // before the port is taken: a bad pair leaves nothing to close
 		return nil, nil, err
 	}
@@ -79,7 +33,7 @@ func Listen(l Listener) (net.Listener, *Certificates, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	latest := func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current.Load(), nil }
+	latest := func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.Current(), nil }
 	return tls.NewListener(ln, &tls.Config{GetConfigForClient: latest, MinVersion: l.TLS.MinVersion}), c, nil
 }
 

@@ -4,9 +4,9 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"sync/atomic"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/base/certreload"
 	"github.com/strongroom/strongroom/internal/base/tcpport"
 	"github.com/strongroom/strongroom/internal/settings/socket"
 	"github.com/strongroom/strongroom/internal/usertext"
@@ -34,9 +34,9 @@ func listen(l config.Listener) (listener net.Listener, err error) {
 }
 
 func tlsConfig(l config.Listener) (*tls.Config, error) {
-	pair := &certReloader{cert: l.CertFile, key: l.KeyFile}
-	if _, err := pair.get(nil); err != nil {
-		return nil, err
+	pair := certreload.KeyPair(l.CertFile, l.KeyFile)
+	if err := pair.Reload(); err != nil {
+		return nil, fmt.Errorf("listener: cannot load tls_cert_file %s and tls_key_file %s: %w", l.CertFile, l.KeyFile, err)
 	}
 
 	c := &tls.Config{
@@ -44,7 +44,7 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 		MaxVersion:       l.MaxVersion,
 		CipherSuites:     l.CipherSuites,
 		CurvePreferences: l.KeyExchanges,
-		GetCertificate:   pair.get,
+		GetCertificate:   pair.Latest,
 		NextProtos:       []string{"http/1.1"},
 	}
 
@@ -63,24 +63,4 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	}
 
 	return c, nil
-}
-
-// certReloader reads the certificate and key files for each new connection, so that a renewed certificate applies immediately.
-// If the files become invalid, certReloader keeps serving the last valid key pair.
-type certReloader struct {
-	cert, key string
-	last      atomic.Pointer[tls.Certificate]
-}
-
-func (c *certReloader) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	pair, err := usertext.KeyPair(c.cert, c.key)
-	if err == nil {
-		c.last.Store(&pair)
-		return &pair, nil
-	}
-
-	if last := c.last.Load(); last != nil {
-		return last, nil
-	}
-	return nil, fmt.Errorf("listener: cannot load tls_cert_file %s and tls_key_file %s: %w", c.cert, c.key, err)
 }
