@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/vault/api"
 
@@ -94,7 +95,7 @@ func (c *cache) restoreEntry(key string, response cachedResponse, markChecked fu
 	}
 
 	record := lease.Record{Secret: secret, At: e.At}
-	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
+	var backoff time.Duration
 	for {
 		err := e.tryNamespaces(client, func(client *api.Client) error { return record.Resume(c.ctx, client) })
 		if err == nil {
@@ -107,7 +108,8 @@ func (c *cache) restoreEntry(key string, response cachedResponse, markChecked fu
 		}
 
 		markChecked()
-		if !timing.Sleep(c.ctx, backoff.Next()) {
+		backoff = timing.NextBackoff(backoff, lease.MaxRetryDelay/10, lease.MaxRetryDelay)
+		if !timing.Sleep(c.ctx, remote.Jitter(backoff)) {
 			return
 		}
 	}

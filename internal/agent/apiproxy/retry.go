@@ -52,7 +52,7 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		_ = r.Body.Close()
 	}
 
-	backoff := remote.Backoff{Min: 250 * time.Millisecond, Max: time.Second}
+	var backoff time.Duration
 	for attempt := 0; ; attempt++ {
 		if body != nil {
 			r = r.Clone(r.Context())
@@ -69,7 +69,8 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if response != nil {
 			_ = response.Body.Close()
 		}
-		if !timing.Sleep(r.Context(), backoff.Next()) {
+		backoff = timing.NextBackoff(backoff, 250*time.Millisecond, time.Second)
+		if !timing.Sleep(r.Context(), remote.Jitter(backoff)) {
 			return nil, r.Context().Err()
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/client/trust"
 )
 
@@ -170,22 +169,7 @@ func IsInvalidToken(err error) bool {
 	return IsForbidden(err) && strings.Contains(err.Error(), "invalid token")
 }
 
-// Backoff computes the delay before a retry. The delay doubles from Min up to Max.
-type Backoff struct {
-	Min, Max time.Duration
-	previous time.Duration
-}
-
-// Next returns the next delay, with jitter so that many agents do not retry at the same time.
-func (p *Backoff) Next() time.Duration {
-	p.previous = timing.NextBackoff(p.previous, p.Min, p.Max)
-	return Jitter(p.previous)
-}
-
-// Reset restarts the delay at Min.
-func (p *Backoff) Reset() { p.previous = 0 }
-
-// Jitter returns d, reduced by a random amount of up to 20%.
+// Jitter returns d, reduced by a random amount of up to 20%, so that many agents do not retry at the same time.
 func Jitter(d time.Duration) time.Duration {
 	return d - time.Duration(rand.Float64()*0.2*float64(d)) //nolint:gosec // no secret depends on it
 }

@@ -95,10 +95,11 @@ func (s *Store) issueCertificate(client *api.Client, src *source) (issuedValue, 
 
 // watchCertificate blocks until a certificate is due or revoked, tokenChanged is closed, or the source is stopped.
 func (s *Store) watchCertificate(client *api.Client, src *source, current issuedValue, tokenChanged <-chan struct{}) {
-	backoff := remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}
+	var backoff time.Duration
 	for time.Until(current.due) > 0 {
+		backoff = timing.NextBackoff(backoff, time.Second, max(time.Second, s.config.Interval))
 		select {
-		case <-time.After(min(backoff.Next(), time.Until(current.due))):
+		case <-time.After(min(remote.Jitter(backoff), time.Until(current.due))):
 		case <-tokenChanged:
 			return
 		case <-src.ctx.Done():

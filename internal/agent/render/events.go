@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/reconnect"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/client/eventstream"
 )
 
@@ -20,7 +21,7 @@ const eventsRetryInterval = 10 * time.Minute
 // WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also polled, so a missed event
 // only delays an update.
 func (s *Store) WatchEvents(ctx context.Context) {
-	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
+	var backoff time.Duration
 	var loggedUnsupported, unreachable bool
 	// The token is rechecked at most once between subscriptions. This limits logins if every token runs out of uses too early.
 	rechecked := false
@@ -48,9 +49,10 @@ func (s *Store) WatchEvents(ctx context.Context) {
 			return
 		}
 
-		wait := time.After(backoff.Next())
+		backoff = timing.NextBackoff(backoff, 200*time.Millisecond, maxRetryDelay)
+		wait := time.After(remote.Jitter(backoff))
 		if time.Since(start) > time.Minute {
-			backoff.Reset()
+			backoff = 0
 		}
 		if errors.Is(err, eventstream.ErrInvalidToken) && !rechecked { // for example, after a restore
 			s.login.RecheckToken()

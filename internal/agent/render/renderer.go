@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/timing"
 )
@@ -151,7 +152,8 @@ func (r *Renderer) write(p *templateState) {
 
 	if err != nil {
 		p.failedWrites++
-		p.retryAt = time.Now().Add(p.backoff.Next())
+		p.backoff = timing.NextBackoff(p.backoff, time.Second, maxRetryDelay)
+		p.retryAt = time.Now().Add(remote.Jitter(p.backoff))
 		r.dueOrSchedule(p.retryAt)
 		r.logger.Error("failed to write a rendered template: retrying, and delaying the commands that depend on it",
 			"template", p.name(), "error", err)
@@ -169,5 +171,5 @@ func (r *Renderer) write(p *templateState) {
 
 	p.written, p.pending = p.pending, nil
 	p.failedWrites = 0
-	p.backoff.Reset()
+	p.backoff = 0
 }

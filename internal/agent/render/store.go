@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/lease"
 	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/base/reconnect"
+	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/internal/client/throttle"
 )
 
@@ -214,7 +215,7 @@ func fingerprint(value any) [sha256.Size]byte {
 
 // poll reads a source repeatedly until the source is stopped.
 func (s *Store) poll(src *source) {
-	backoff := remote.Backoff{Min: s.backoffRange[0], Max: s.backoffRange[1]}
+	var backoff time.Duration
 	failures := 0
 	for s.waitForLimiters(src) {
 		token, tokenChanged := s.login.Token()
@@ -229,7 +230,7 @@ func (s *Store) poll(src *source) {
 
 		err := s.refresh(token, src, tokenChanged)
 		if err == nil {
-			backoff.Reset()
+			backoff = 0
 			failures = 0
 			continue
 		}
@@ -238,7 +239,8 @@ func (s *Store) poll(src *source) {
 		}
 
 		relisting := s.recordFailure(src, err)
-		wait := backoff.Next()
+		backoff = timing.NextBackoff(backoff, s.backoffRange[0], s.backoffRange[1])
+		wait := remote.Jitter(backoff)
 		if IsPermanent(err) {
 			failures++
 			s.login.RecheckToken()

@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
-	"github.com/strongroom/strongroom/internal/agent/remote"
 	"github.com/strongroom/strongroom/internal/usertext"
 )
 
@@ -35,7 +34,7 @@ type templateState struct {
 	pending, written *renderResult // may be nil
 	failedWrites     int
 	retryAt          time.Time
-	backoff          remote.Backoff
+	backoff          time.Duration
 }
 
 // execution holds the state that our template functions record while a template runs.
@@ -52,7 +51,6 @@ func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 		store:    store,
 		reader:   &reader{},
 		stale:    true,
-		backoff:  remote.Backoff{Min: time.Second, Max: maxRetryDelay},
 	}
 
 	var err error

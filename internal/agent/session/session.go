@@ -248,7 +248,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 		return nil
 	}
 
-	backoff := remote.Backoff{Min: s.auth.Method.MinWait, Max: lease.MaxRetryDelay}
+	var backoff time.Duration
 	for {
 		err := s.checkCachedToken(ctx, &record)
 		switch {
@@ -261,7 +261,8 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 			return nil
 		}
 
-		wait := backoff.Next()
+		backoff = timing.NextBackoff(backoff, s.auth.Method.MinWait, lease.MaxRetryDelay)
+		wait := remote.Jitter(backoff)
 		if ctx.Err() == nil {
 			s.logger.Warn("failed to check the cached token: retrying", "error", err, "next try in", wait.Round(time.Millisecond))
 		}
@@ -291,7 +292,7 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	}
 
 	m := s.auth.Method
-	backoff := remote.Backoff{Min: m.MinWait, Max: m.MaxWait}
+	var backoff time.Duration
 	for {
 		secret, err := s.attemptLogin(ctx)
 		if err == nil {
@@ -312,7 +313,8 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 			return nil, fmt.Errorf("login with %s failed, and exit_on_err is set: %w", m.Type, err)
 		}
 
-		wait := backoff.Next()
+		backoff = timing.NextBackoff(backoff, m.MinWait, m.MaxWait)
+		wait := remote.Jitter(backoff)
 		if !remote.IsRejected(err) {
 			wait = min(wait, remote.Jitter(lease.MaxRetryDelay)) // the credentials were not rejected, so retry soon
 		}

@@ -29,7 +29,7 @@ import (
 // writeSinks writes the token from a login response to every sink. It retries failed writes, because the public key for an
 // encrypted sink may not exist yet. It reports whether all sinks were written.
 func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
-	backoff := remote.Backoff{Min: time.Second, Max: lease.MaxRetryDelay}
+	var backoff time.Duration
 	waiting := s.auth.Sinks
 	for {
 		var failed []config.Sink
@@ -47,7 +47,8 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 		}
 
 		waiting = failed
-		if !timing.Sleep(ctx, backoff.Next()) {
+		backoff = timing.NextBackoff(backoff, time.Second, lease.MaxRetryDelay)
+		if !timing.Sleep(ctx, remote.Jitter(backoff)) {
 			return false
 		}
 	}
