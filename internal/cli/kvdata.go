@@ -130,19 +130,20 @@ func (p *KVParser) promptsFor(key string) bool {
 // as a certificate or a policy, is converted to plain UTF-8 with a warning.
 func (p *KVParser) decoded(arg string, content []byte) (string, error) {
 	text, err := usertext.Decode(content)
-	switch {
-	case err != nil:
+	if isPlain := err == nil && text == string(content); !isPlain && p.IsSecret() { // IsSecret may send a request
+		text, err = usertext.Exact(content)
+	}
+	if err != nil {
 		return "", notText(arg, err)
-	case text == string(content):
-	case p.IsSecret():
-		if text, err = usertext.Exact(content); err != nil {
-			return "", notText(arg, err)
-		}
-		if strings.HasPrefix(text, "\ufeff") {
-			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To prevent this, save the file without the mark.")
-		}
-	default:
+	}
+
+	switch {
+	case text != string(content):
 		p.warn(arg, "the input is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")
+	case strings.HasPrefix(text, "\ufeff"):
+		p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To prevent this, save the file without the mark.")
+	case strings.Contains(text, "\x00"):
+		p.warn(arg, "it has NUL bytes, which are now part of the secret. If it is UTF-16 without a byte-order mark, save it as UTF-8.")
 	}
 	if text == "" {
 		p.warn(arg, "the input is empty, so the value is empty.")

@@ -12,13 +12,13 @@ import (
 // Exact returns content as a string with the same bytes, a byte-order mark included. It refuses content that a JSON
 // string cannot carry unchanged, which is anything but UTF-8.
 func Exact(content []byte) (string, error) {
-	switch {
-	case utf8.Valid(content):
+	if utf8.Valid(content) {
 		return string(content), nil
-	case utf16Order(content) != nil:
-		return "", errors.New("the input is UTF-16: save the file as UTF-8")
 	}
-	return "", notUTF8(content)
+	if _, err := Decode(content); err != nil {
+		return "", err
+	}
+	return "", errors.New("the input is UTF-16: save the file as UTF-8")
 }
 
 // CheckUnicode refuses JSON that encoding/json would change without an error. That package decodes invalid UTF-8, and an

@@ -3,79 +3,71 @@
 package usertext
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const byteOrderMark = "\ufeff" // the byte-order mark, in UTF-8
 
-// Decode converts UTF-8 or UTF-16 to UTF-8 without a byte-order mark. Errors locate invalid input without quoting it.
+// ErrNotUTF8 is the error for text in a legacy encoding.
+var ErrNotUTF8 = errors.New("not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)")
+
+// Decode converts UTF-8, or UTF-16 with a byte-order mark, to UTF-8 without the mark. It refuses anything else, and NUL bytes.
+// Errors locate invalid input without quoting it.
 func Decode(content []byte) (string, error) {
-	if order := utf16Order(content); order != nil {
-		return decodeUTF16(content, order)
+	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
+	if err != nil {
+		return "", err
 	}
-	if !utf8.Valid(content) {
-		return "", notUTF8(content)
+	text := string(decoded)
+	clear(decoded)
+
+	if strings.Contains(text, "\x00") {
+		return "", errors.New("the input has NUL bytes, so it is binary, or UTF-16 without a byte-order mark: save text as UTF-8")
 	}
-	return strings.TrimPrefix(string(content), byteOrderMark), nil
+	if !utf8.ValidString(text) {
+		return "", fmt.Errorf("line %d is %w", lastLineNumber(validPrefix(text)), ErrNotUTF8)
+	}
+	if wasUTF16 := !utf8.Valid(content); wasUTF16 {
+		if err := checkUnrepaired(text, content); err != nil {
+			return "", err
+		}
+	}
+	return text, nil
 }
 
-// utf16Order returns the byte order of UTF-16 text, or nil for other content. Without a byte-order mark, it detects text that begins with
-// two ASCII characters.
-func utf16Order(content []byte) binary.ByteOrder {
-	switch {
-	case bytes.HasPrefix(content, []byte{0xff, 0xfe}) && !bytes.HasPrefix(content, []byte{0xff, 0xfe, 0, 0}): // the latter is UTF-32
-		return binary.LittleEndian
-	case bytes.HasPrefix(content, []byte{0xfe, 0xff}):
-		return binary.BigEndian
-	case len(content) < 4 || len(content)%2 != 0:
-		return nil
-	case content[0] != 0 && content[1] == 0 && content[2] != 0 && content[3] == 0:
-		return binary.LittleEndian
-	case content[0] == 0 && content[1] != 0 && content[2] == 0 && content[3] != 0:
-		return binary.BigEndian
+// checkUnrepaired refuses text with a U+FFFD that its UTF-16 source does not have. The decoder writes one, and no error, for half
+// of a surrogate pair and for an odd last byte.
+func checkUnrepaired(text string, source []byte) error {
+	rest := source[2:] // after the byte-order mark
+	for i, r := range text {
+		if len(rest) < 2 {
+			return errors.New("the UTF-16 text ends in the middle of a character: the file is cut off")
+		}
+
+		unit := string(rest[:2])
+		if r == utf8.RuneError && unit != "\xff\xfd" && unit != "\xfd\xff" {
+			return fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", lastLineNumber(text[:i]))
+		}
+		rest = rest[2*utf16.RuneLen(r):]
 	}
 	return nil
 }
 
-func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
-	if len(content)%2 != 0 {
-		return "", errors.New("the UTF-16 text ends in the middle of a character: the file is cut off")
-	}
-
-	units := make([]uint16, len(content)/2)
-	for i := range units {
-		units[i] = order.Uint16(content[2*i:])
-	}
-
-	text := string(utf16.Decode(units))
-	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
-		return "", fmt.Errorf("line %d is not valid UTF-16: save the file as UTF-8", lastLineNumber(text[:i]))
-	}
-	return strings.TrimPrefix(text, byteOrderMark), nil
-}
-
-// notUTF8 returns the error for content, which must contain invalid UTF-8.
-func notUTF8(content []byte) error {
-	at := 0
-	for {
-		r, size := utf8.DecodeRune(content[at:])
-		if r == utf8.RuneError && size == 1 {
-			break
+// validPrefix returns text up to its first invalid UTF-8.
+func validPrefix(text string) string {
+	for i, r := range text {
+		if r == utf8.RuneError && !strings.HasPrefix(text[i:], "\ufffd") {
+			return text[:i]
 		}
-		at += size
 	}
-
-	if bytes.IndexByte(content, 0) >= 0 {
-		return errors.New("the input is binary, not text")
-	}
-	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)",
-		lastLineNumber(string(content[:at])))
+	return text
 }
 
 // lastLineNumber returns the 1-based number of the line on which text ends.

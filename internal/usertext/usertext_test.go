@@ -27,7 +27,7 @@ func encode16(text string, big, mark bool) []byte {
 }
 
 func TestDecode(t *testing.T) {
-	const text = "pässword = \"p@ss wörd 😀\"\n"
+	const text = "pässword = \"p@ss wörd 😀 \ufffd\"\n"
 	for name, content := range map[string][]byte{
 		"UTF-8": []byte(text), "with a mark": []byte("\ufeff" + text),
 		"UTF-16": encode16(text, false, true), "UTF-16, big-endian": encode16(text, true, true),
@@ -36,19 +36,20 @@ func TestDecode(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	for _, big := range []bool{false, true} {
-		if got, err := Decode(encode16("plain", big, false)); got != "plain" || err != nil {
-			t.Errorf("UTF-16 without a mark: %q, %v", got, err)
-		}
-	}
 	for name, test := range map[string]struct {
 		content, want string
 	}{
-		"Windows-1252":       {"a\nb\np\xf6", "line 3 is not UTF-8: save the file as UTF-8"},
-		"Windows-1252 by CR": {"a\rb\rp\xf6", "line 3 is not UTF-8"},
-		"DER":                {"0\x82\x00\x10\xff", "the input is binary"},
-		"half a character":   {"\xff\xfea\x00b", "ends in the middle"},
-		"half a pair":        {"\xff\xfe\x3d\xd8a\x00", "line 1 is not valid UTF-16"},
+		"Windows-1252":        {"a\nb\np\xf6", "line 3 is not UTF-8: save the file as UTF-8"},
+		"Windows-1252 by CR":  {"a\rb\rp\xf6", "line 3 is not UTF-8"},
+		"after a mark":        {"\ufeffa\n\xf6", "line 2 is not UTF-8"},
+		"after U+FFFD":        {"\ufffd\n\xf6", "line 2 is not UTF-8"},
+		"DER":                 {"0\x82\x00\x10\xff", "it is binary"},
+		"UTF-32":              {"\xff\xfe\x00\x00a\x00\x00\x00", "it is binary"},
+		"no mark":             {string(encode16("plain", false, false)), "UTF-16 without a byte-order mark"},
+		"no mark, big-endian": {string(encode16("äb", true, false)), "UTF-16 without a byte-order mark"},
+		"half a pair, last":   {"\xfe\xff\xff\xfd\x00\n\xd8\x3d", "line 2 is not valid UTF-16"},
+		"half a character":    {"\xff\xfea\x00b", "ends in the middle"},
+		"half a pair":         {"\xff\xfe\x3d\xd8a\x00", "line 1 is not valid UTF-16"},
 	} {
 		if _, err := Decode([]byte(test.content)); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v", name, err)

@@ -79,6 +79,8 @@ var reviewedLibraries = []string{
 	"golang.org/x/crypto/ssh",
 	"golang.org/x/net/idna",
 	"golang.org/x/sync/singleflight",
+	"golang.org/x/text/encoding/unicode",
+	"golang.org/x/text/transform",
 	"golang.org/x/text/unicode/norm",
 	"google.golang.org/protobuf/encoding/protowire",
 	"google.golang.org/protobuf/types/known/structpb",

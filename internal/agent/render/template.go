@@ -1,7 +1,6 @@
 package render
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	consul "github.com/hashicorp/consul-template/template"
 	"github.com/hashicorp/go-hclog"
@@ -85,20 +85,18 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 		return nil, err
 	}
 
-	hasBOM := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
 	text, err := usertext.Decode(content)
-	if err != nil {
-		if hasBOM {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
+	if errors.Is(err, usertext.ErrNotUTF8) {
 		return content, nil
 	}
-
-	isUTF16 := hasBOM || bytes.IndexByte(content, 0) >= 0
-	if isUTF16 || p.Variable != "" {
-		return []byte(text), nil
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return content, nil
+
+	if utf8.Valid(content) && p.Variable == "" {
+		return content, nil
+	}
+	return []byte(text), nil
 }
 
 func (p *templateState) name() string { return cmp.Or(p.Variable, p.Destination) }

@@ -31,7 +31,7 @@ func TestSecretsKeepTheBytesOfFiles(t *testing.T) {
 		write, read := asRoot+"vault "+c.write, " >/dev/null && vault "+c.read
 		steps = append(steps,
 			step{run: write + " v=@crlf" + read, stdout: files["crlf"]},
-			step{run: write + " v=- <nul" + read, stdout: files["nul"]},
+			step{run: write + " v=- <nul" + read, stdout: files["nul"], stderr: "WARNING! v=-: it has NUL bytes, which are now part of the secret.{any}\n"},
 			step{run: write + " v=@bom" + read + " | cmp - bom", stderr: "WARNING! v=@bom: it starts with a byte-order mark, which is now part of the secret.{any}\n"},
 			step{run: write + " v=- <utf16", code: 1, stderr: "Cannot read the data: v=-: the input is UTF-16: save the file as UTF-8. To keep the exact bytes, encode them: {any}\n"},
 			step{run: write + " v=@latin1", code: 1, stderr: "Cannot read the data: v=@latin1: line 1 is not UTF-8{any}\n"},
