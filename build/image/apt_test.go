@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/sbom"
 )
 
 // repositoryScript builds a repository like Ubuntu's: zstd packages with a merged /usr, and a Release file that lists
@@ -98,8 +98,9 @@ func checkUbuntuSystem(t *testing.T, arch, fallback string) {
 		t.Errorf("the source notice names the wrong distribution: %s", notice)
 	}
 
-	sbom := newBill(kind{}, "1", time.Time{}, nil, []deb{debs.busybox})
-	if got := sbom.Components[0].PURL; got != "pkg:deb/ubuntu/busybox-static@1?arch="+arch {
+	var bill sbom.Document
+	bill.AddDeb(debs.busybox.describe())
+	if got := bill.Packages[0].References[0].Locator; got != "pkg:deb/ubuntu/busybox-static@1?arch="+arch {
 		t.Errorf("the SBOM names %s", got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/sbom"
 )
 
 // deb is one Debian package.
@@ -22,6 +23,17 @@ type deb struct {
 	source              string            // name and version of its source package
 	builtUsing          string            // sources of what is linked into it
 	files               map[string][]byte // regular files by path, without the leading slash
+}
+
+// describe returns d's entry in an SBOM.
+func (d deb) describe() sbom.Deb {
+	licences := map[string]string{"busybox-static": "GPL-2.0-only", "ca-certificates": "MPL-2.0"}
+
+	source := "from " + d.distribution + "'s source package " + d.source
+	if d.builtUsing != "" {
+		source += "; linked with: " + d.builtUsing
+	}
+	return sbom.Deb{Distribution: d.distribution, Name: d.name, Version: d.version, Arch: d.arch, Licence: licences[d.name], Source: source}
 }
 
 // unpack reads a package's description and its files.

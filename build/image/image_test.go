@@ -30,6 +30,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/sbom"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
@@ -249,7 +250,7 @@ func TestImages(t *testing.T) {
 	t.Run("built again elsewhere", func(t *testing.T) {
 		t.Chdir(sources(t, src))
 		again := buildAndOpen(t)
-		for _, name := range []string{"strongroom.tar", "strongroom-operator.tar", "strongroom.cdx.json", "strongroom-operator.cdx.json",
+		for _, name := range []string{"strongroom.tar", "strongroom-operator.tar", "strongroom.spdx.json", "strongroom-operator.spdx.json",
 			"strongroom-1.2.3-test.tar", "strongroom-operator-1.2.3-test.tar"} {
 			a, errA := os.ReadFile(filepath.Join(first.dir, name))
 			b, errB := os.ReadFile(filepath.Join(again.dir, name))
@@ -378,29 +379,29 @@ func testOperator(t *testing.T, o opened) {
 
 func testBills(t *testing.T, dir string) {
 	for name, want := range map[string][]string{
-		"strongroom":          {"github.com/hashicorp/raft", "stdlib", "busybox-static", "ca-certificates"},
+		"strongroom":          {"github.com/hashicorp/raft", "stdlib", "react", "busybox-static", "ca-certificates"},
 		"strongroom-operator": {"sigs.k8s.io/controller-runtime", "stdlib", "ca-certificates"},
 	} {
-		text, err := os.ReadFile(filepath.Join(dir, name+".cdx.json"))
+		text, err := os.ReadFile(filepath.Join(dir, name+".spdx.json"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		var b bill
+		var b sbom.Document
 		if err := json.Unmarshal(text, &b); err != nil {
 			t.Fatal(err)
 		}
-		if b.Format != "CycloneDX" || b.SpecVersion != "1.6" || b.Metadata.Component.Name != name || b.Metadata.Component.Version != "1.2.3-test" {
-			t.Errorf("%s: %+v", name, b.Metadata)
+		if b.Version != "SPDX-2.3" || b.Name != name+"-image-1.2.3-test" {
+			t.Errorf("%s: %s, %s", name, b.Version, b.Name)
 		}
-		refs := map[string]bool{}
-		for _, c := range b.Components {
-			if c.Version == "" || c.PURL == "" || refs[c.Ref] {
+		ids := map[string]bool{}
+		for _, c := range b.Packages {
+			if c.Version == "" || c.Declared == "" || ids[c.ID] {
 				t.Errorf("%s has %+v", name, c)
 			}
-			refs[c.Ref] = true
+			ids[c.ID] = true
 		}
 		for _, module := range want {
-			if !slices.ContainsFunc(b.Components, func(c component) bool { return c.Name == module }) {
+			if !slices.ContainsFunc(b.Packages, func(c sbom.Component) bool { return c.Name == module }) {
 				t.Errorf("%s does not name %s", name, module)
 			}
 		}

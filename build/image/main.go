@@ -1,7 +1,7 @@
 // Command image builds the container images of the server and of the operator, without a container engine and without a
 // registry: it compiles both programs, takes busybox and the CA certificates from Debian or Ubuntu, and writes OCI
 // archives that `ctr images import`, `k3s ctr images import` and `podman load` take (`docker load` where Docker keeps
-// its images in containerd), with a list of what is in them (CycloneDX) beside each. The same commit, origin and packages give the same bytes.
+// its images in containerd), with a list of what is in them (SPDX) beside each. The same commit, origin and packages give the same bytes.
 //
 // NAME-VERSION.tar has the version as its only tag. NAME.tar also has the tag of -alias, so podman and skopeo need oci-archive:FILE:TAG.
 //
@@ -26,6 +26,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/sbom"
 )
 
 func main() {
@@ -194,5 +195,12 @@ func (o options) write(ctx context.Context, progress io.Writer, src program.Sour
 	}
 	fmt.Fprintf(progress, "%s: the same image, as %s:%s\n", unversioned, c.name, strings.Join(tags, " and :"))
 
-	return newBill(c.kind, o.version, src.Created, c.programs, c.debs).write(filepath.Join(o.out, c.name+".cdx.json"))
+	bill, err := sbom.New(ctx, src, c.name+"-image", o.version, c.programs)
+	if err != nil {
+		return err
+	}
+	for _, d := range c.debs {
+		bill.AddDeb(d.describe())
+	}
+	return bill.Write(filepath.Join(o.out, c.name+".spdx.json"))
 }

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/build/sbom"
 )
 
 func main() {
@@ -139,7 +140,11 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	}
 	programs = append(programs, operator...)
 
-	if err := writeSBOM(ctx, filepath.Join(o.out, "strongroom-"+o.version+".spdx.json"), src, o.version, programs); err != nil {
+	bill, err := sbom.New(ctx, src, "strongroom", o.version, programs)
+	if err != nil {
+		return err
+	}
+	if err := bill.Write(filepath.Join(o.out, "strongroom-"+o.version+".spdx.json")); err != nil {
 		return err
 	}
 

@@ -21,7 +21,7 @@ func removeStale(dir, version string) error {
 			keep = append(keep, archive)
 		} else {
 			// This version has no image, so the files without a version in their names belong to another.
-			patterns = append(patterns, image+".tar", image+".cdx.json")
+			patterns = append(patterns, image+".tar", image+".spdx.json")
 		}
 	}
 

@@ -11,7 +11,7 @@ import (
 func TestOnlyCurrentImagesAreKept(t *testing.T) {
 	images := []string{
 		"strongroom-1.2.3.tar", "strongroom-operator-1.2.3.tar",
-		"strongroom-operator.cdx.json", "strongroom-operator.tar", "strongroom.cdx.json", "strongroom.tar",
+		"strongroom-operator.spdx.json", "strongroom-operator.tar", "strongroom.spdx.json", "strongroom.tar",
 	}
 	stale := []string{"strongroom-1.2.2.tar", "strongroom-operator-1.2.2.tar", "strongroom-1.2.3-linux-arm64.tar.gz"}
 

@@ -1,10 +1,12 @@
-package main
+// Package sbom writes the software bills of materials of a release and of its images, in SPDX 2.3. The output is reproducible.
+package sbom
 
 import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/build/program"
 )
 
-// document is an SPDX 2.3 document.
-type document struct {
+// Document is an SPDX 2.3 document.
+type Document struct {
 	Version     string `json:"spdxVersion"`
 	DataLicense string `json:"dataLicense"`
 	ID          string `json:"SPDXID"`
@@ -25,12 +27,12 @@ type document struct {
 		Created  string   `json:"created"`
 		Creators []string `json:"creators"`
 	} `json:"creationInfo"`
-	Packages      []component    `json:"packages"`
-	Relationships []relationship `json:"relationships"`
+	Packages      []Component    `json:"packages"`
+	Relationships []Relationship `json:"relationships"`
 }
 
-// component is a binary or a module, which SPDX calls a package.
-type component struct {
+// Component is a binary, a module or a distribution's package, which SPDX calls a package.
+type Component struct {
 	ID               string      `json:"SPDXID"`
 	Name             string      `json:"name"`
 	Version          string      `json:"versionInfo"`
@@ -39,16 +41,17 @@ type component struct {
 	Concluded        string      `json:"licenseConcluded"`
 	Declared         string      `json:"licenseDeclared"`
 	Copyright        string      `json:"copyrightText"`
-	References       []reference `json:"externalRefs,omitempty"`
+	SourceInfo       string      `json:"sourceInfo,omitempty"`
+	References       []Reference `json:"externalRefs,omitempty"`
 }
 
-type reference struct {
+type Reference struct {
 	Category string `json:"referenceCategory"`
 	Type     string `json:"referenceType"`
 	Locator  string `json:"referenceLocator"`
 }
 
-type relationship struct {
+type Relationship struct {
 	Element string `json:"spdxElementId"`
 	Type    string `json:"relationshipType"`
 	Related string `json:"relatedSpdxElement"`
@@ -56,8 +59,8 @@ type relationship struct {
 
 const unknown = "NOASSERTION"
 
-func newComponent(name, version, licence string) component {
-	return component{
+func newComponent(name, version, licence string) Component {
+	return Component{
 		ID:               identifier(name),
 		Name:             name,
 		Version:          version,
@@ -72,18 +75,18 @@ var notInIdentifier = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 
 func identifier(name string) string { return "SPDXRef-" + notInIdentifier.ReplaceAllString(name, "-") }
 
-// writeSBOM writes the SBOM: the modules in each binary's build info, and the packages in the web UI. A binary that was built for several
-// platforms is listed once.
-func writeSBOM(ctx context.Context, path string, src program.Source, version string, programs []program.Program) error {
-	d := document{
+// New lists the modules in each binary's build info, and the packages in the server's web UI. A binary that was built for several
+// platforms is listed once. name must differ between the documents of one version.
+func New(ctx context.Context, src program.Source, name, version string, programs []program.Program) (*Document, error) {
+	d := &Document{
 		Version:     "SPDX-2.3",
 		DataLicense: "CC0-1.0",
 		ID:          "SPDXRef-DOCUMENT",
-		Name:        "strongroom-" + version,
-		Namespace:   "https://github.com/strongroom/strongroom/spdx/" + version + "/" + src.Revision,
+		Name:        name + "-" + version,
+		Namespace:   "https://github.com/strongroom/strongroom/spdx/" + version + "/" + src.Revision + "/" + name,
 	}
 	d.Creation.Created = src.Created.UTC().Format("2006-01-02T15:04:05Z")
-	d.Creation.Creators = []string{"Tool: strongroom-build-package"}
+	d.Creation.Creators = []string{"Tool: strongroom-build"}
 
 	for _, p := range programs {
 		binary := newComponent(filepath.Base(p.Path), version, "MPL-2.0")
@@ -95,23 +98,45 @@ func writeSBOM(ctx context.Context, path string, src program.Source, version str
 
 		modules, err := src.Modules(ctx, p)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, m := range modules {
 			licence, err := program.Licence(m.Dir)
 			if err != nil {
-				return fmt.Errorf("%s: %w", m.Path, err)
+				return nil, fmt.Errorf("%s: %w", m.Path, err)
 			}
 			module := newComponent(m.Path, m.Version, licence)
 			module.References = purl("golang", m.Path, m.Version)
 			d.add(module, binary.ID, "CONTAINS")
 		}
-	}
 
-	if err := d.addUI(src.Root); err != nil {
-		return fmt.Errorf("list the web UI's dependencies: %w", err)
+		if binary.Name == "strongroom" {
+			if err := d.addUI(src.Root); err != nil {
+				return nil, fmt.Errorf("list the web UI's dependencies: %w", err)
+			}
+		}
 	}
+	return d, nil
+}
 
+// Deb is a package of Debian or Ubuntu, from which an image has files.
+type Deb struct {
+	Distribution, Name, Version, Arch string
+	Licence                           string // SPDX identifier
+	Source                            string // in prose
+}
+
+// AddDeb lists p beside the binaries.
+func (d *Document) AddDeb(p Deb) {
+	c := newComponent(p.Name, p.Version, p.Licence)
+	c.ID = identifier("deb-" + p.Name + "-" + p.Arch)
+	c.SourceInfo = p.Source
+	c.References = purl("deb", strings.ToLower(p.Distribution)+"/"+p.Name, url.QueryEscape(p.Version)+"?arch="+p.Arch)
+	d.add(c, d.ID, "DESCRIBES")
+}
+
+// Write saves d as JSON.
+func (d *Document) Write(path string) error {
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err
@@ -119,12 +144,12 @@ func writeSBOM(ctx context.Context, path string, src program.Source, version str
 	return os.WriteFile(path, append(text, '\n'), 0o644)
 }
 
-func purl(kind, name, version string) []reference {
-	return []reference{{"PACKAGE-MANAGER", "purl", "pkg:" + kind + "/" + strings.Replace(name, "@", "%40", 1) + "@" + version}}
+func purl(kind, name, version string) []Reference {
+	return []Reference{{"PACKAGE-MANAGER", "purl", "pkg:" + kind + "/" + strings.Replace(name, "@", "%40", 1) + "@" + version}}
 }
 
 // addUI adds the npm packages that the bundler listed for the web UI.
-func (d *document) addUI(root string) error {
+func (d *Document) addUI(root string) error {
 	file, err := os.Open(filepath.Join(root, "ui/dist/app/licences.json.gz"))
 	if err != nil {
 		return err
@@ -150,11 +175,11 @@ func (d *document) addUI(root string) error {
 }
 
 // add records c and its relation to element, without duplicates.
-func (d *document) add(c component, element, relation string) {
-	if !slices.ContainsFunc(d.Packages, func(known component) bool { return known.ID == c.ID }) {
+func (d *Document) add(c Component, element, relation string) {
+	if !slices.ContainsFunc(d.Packages, func(known Component) bool { return known.ID == c.ID }) {
 		d.Packages = append(d.Packages, c)
 	}
-	if r := (relationship{element, relation, c.ID}); !slices.Contains(d.Relationships, r) {
+	if r := (Relationship{element, relation, c.ID}); !slices.Contains(d.Relationships, r) {
 		d.Relationships = append(d.Relationships, r)
 	}
 }
