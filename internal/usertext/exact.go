@@ -23,6 +23,7 @@ func Exact(content []byte) (string, error) {
 
 // CheckUnicode refuses JSON that encoding/json would change without an error. That package decodes invalid UTF-8, and an
 // escaped surrogate without its partner, as U+FFFD. The error names the line and never the content.
+// Every request body passes through here, and validating with jsontext is many times slower.
 func CheckUnicode(json []byte) error {
 	if !utf8.Valid(json) {
 		_, err := Exact(json)

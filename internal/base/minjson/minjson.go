@@ -1,5 +1,6 @@
 // Package minjson removes the bytes that a JSON encoder added to a value, so that a size limit does not depend on the client.
 // Go's encoder writes six bytes for each "<", ">" and "&", and Python's writes six for every character outside ASCII.
+// jsontext.AppendFormat would store other bytes: it also rewrites required escapes, such as \u0022 to \".
 package minjson
 
 import (
