@@ -62,11 +62,7 @@ func (c chart) facts(t *testing.T, values map[string]any) facts {
 func (c chart) addDefaults(t *testing.T, found facts) {
 	var values, fallbacks map[string]any
 	readYAML(t, filepath.Join(c.dir, "values.yaml"), &values)
-
-	file := filepath.Join(c.dir, "files", "defaults.yaml")
-	if _, err := os.Stat(file); err == nil {
-		readYAML(t, file, &fallbacks)
-	}
+	readYAML(t, filepath.Join(c.dir, "files", "defaults.yaml"), &fallbacks)
 	found.addDefaults(defaultPrefix, values, fallbacks)
 }
 

@@ -55,7 +55,7 @@ func (f facts) defaultValues(t *testing.T) map[string]any {
 	}
 
 	if len(values) == 0 {
-		t.Fatal("a release has no recorded defaults; run the tests with -record")
+		t.Fatal("the release has no recorded defaults; run the tests with -record")
 	}
 	return values
 }

@@ -1,7 +1,6 @@
 package charts
 
 import (
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,23 +11,23 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
-// An origin is a release with a set of values.
-type origin struct{ release, set string }
+const recordingHeader = "# Recorded from " + former.Commit + " by go test ./test/compat/charts -record. Do not edit.\n"
 
-type recording map[origin]facts
+// A recording has the facts of each set of values.
+type recording map[string]facts
 
-// String prints each fact once. A paragraph begins with lines of "@ RELEASES: SETS", and lists their shared facts, indented below each object.
+// String prints each fact once. A paragraph begins with "@ SETS", and lists their shared facts, indented below each object.
 func (r recording) String() string {
-	origins := map[string][]origin{}
-	for from, found := range r {
-		for fact := range found {
-			origins[fact] = append(origins[fact], from)
+	sets := map[string][]string{}
+	for _, set := range slices.Sorted(maps.Keys(r)) {
+		for fact := range r[set] {
+			sets[fact] = append(sets[fact], set)
 		}
 	}
 
 	paragraphs := map[string][]string{}
-	for _, fact := range slices.Sorted(maps.Keys(origins)) {
-		heading := formatOrigins(origins[fact])
+	for _, fact := range slices.Sorted(maps.Keys(sets)) {
+		heading := "@ " + strings.Join(sets[fact], " ") + "\n"
 		paragraphs[heading] = append(paragraphs[heading], fact)
 	}
 
@@ -48,30 +47,8 @@ func (r recording) String() string {
 	return out.String()
 }
 
-func formatOrigins(origins []origin) string {
-	releases := map[string]string{}
-	for _, release := range former.Releases() {
-		for _, from := range origins {
-			if from.release == release {
-				releases[from.set] += " " + release
-			}
-		}
-	}
-
-	sets := map[string]string{}
-	for _, set := range slices.Sorted(maps.Keys(releases)) {
-		sets[releases[set]] += " " + set
-	}
-
-	var out strings.Builder
-	for _, shared := range slices.Sorted(maps.Keys(sets)) {
-		fmt.Fprintf(&out, "@%s:%s\n", shared, sets[shared])
-	}
-	return out.String()
-}
-
 func writeRecording(t *testing.T, chartName string, r recording) {
-	text := "# Recorded from the releases by go test ./test/compat/charts -record. Do not edit.\n" + r.String()
+	text := recordingHeader + r.String()
 	if err := os.WriteFile(filepath.Join("testdata", chartName+".txt"), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -83,36 +60,29 @@ func readRecording(t *testing.T, chartName string) recording {
 		t.Fatal(err)
 	}
 
+	text, isCurrent := strings.CutPrefix(string(data), recordingHeader)
+	if !isCurrent {
+		t.Fatalf("%s.txt was not recorded from %s; run the tests with -record", chartName, former.Commit)
+	}
+
 	r := recording{}
-	var origins []origin
+	var sets []string
 	var object string
-	for line := range strings.SplitSeq(string(data), "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		switch {
 		case line == "":
-			origins = nil
-		case line[0] == '#':
 		case line[0] == '@':
-			origins = append(origins, parseOrigins(line[1:])...)
+			sets = strings.Fields(line[1:])
 		case line[0] != ' ':
 			object = line
 		default:
-			for _, from := range origins {
-				if r[from] == nil {
-					r[from] = facts{}
+			for _, set := range sets {
+				if r[set] == nil {
+					r[set] = facts{}
 				}
-				r[from][object+line] = true
+				r[set][object+line] = true
 			}
 		}
 	}
 	return r
-}
-
-func parseOrigins(line string) (origins []origin) {
-	releases, sets, _ := strings.Cut(line, ":")
-	for release := range strings.FieldsSeq(releases) {
-		for set := range strings.FieldsSeq(sets) {
-			origins = append(origins, origin{release, set})
-		}
-	}
-	return origins
 }

@@ -46,7 +46,7 @@ func adminClient(t *testing.T, cp *kubetest.ControlPlane) client.Client {
 	return c
 }
 
-// testServerSideApply syncs every value set, and each chart over the objects of its releases. Argo CD must find no drift afterwards.
+// testServerSideApply syncs every value set, and each chart over the objects of its previous release. Argo CD must find no drift afterwards.
 func testServerSideApply(t *testing.T, cp *kubetest.ControlPlane, kubeVersion string) {
 	s := syncer{adminClient(t, cp)}
 	for _, c := range []chart{vault, operatorChart} {
@@ -59,22 +59,21 @@ func testServerSideApply(t *testing.T, cp *kubetest.ControlPlane, kubeVersion st
 				s.sync(t, c, args...)
 			})
 		}
-		for _, commit := range releases {
-			t.Run(string(c)+"/from "+commit, func(t *testing.T) {
-				args := []string{"--kube-version=" + kubeVersion}
-				if c == vault {
-					args = append(args, "--set", upgradedValues)
-				}
-				rendered, err := run(t, append([]string{"template", string(c), c.released(t, commit), "--namespace", string(c), "--include-crds"}, args...)...)
-				if err != nil {
-					t.Fatal(err)
-				}
-				for _, o := range withoutHooks(objects(t, rendered)) {
-					s.apply(t, o)
-				}
-				s.sync(t, c, args...)
-			})
-		}
+
+		t.Run(string(c)+"/from the release", func(t *testing.T) {
+			args := []string{"--kube-version=" + kubeVersion}
+			if c == vault {
+				args = append(args, "--set", upgradedValues)
+			}
+			rendered, err := run(t, append([]string{"template", string(c), c.released(t), "--namespace", string(c), "--include-crds"}, args...)...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, o := range withoutHooks(objects(t, rendered)) {
+				s.apply(t, o)
+			}
+			s.sync(t, c, args...)
+		})
 	}
 	t.Run("values that the API server rewrites", func(t *testing.T) {
 		s.sync(t, vault, "--set", "server.dataStorage.size=1024Mi,server.resources.limits.cpu=0.5,server.service.publishNotReadyAddresses=false",

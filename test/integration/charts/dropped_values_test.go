@@ -17,9 +17,6 @@ const (
 	keepValues  = "--reset-then-reuse-values"
 	otherValue  = "--set=global.skipImageCheck=true"
 	recommended = "--set=recommended=true"
-
-	// firstRecommended is the first release with recommended, whose default was false instead of null.
-	firstRecommended = "b1d21557"
 )
 
 // upgrader upgrades one release to the current chart.
@@ -141,7 +138,7 @@ func TestDangerousUpgradesAreRefused(t *testing.T) {
 }
 
 func dropRecommended(u *upgrader) {
-	u.install(vault.released(u.t, firstRecommended), recommended)
+	u.install(vault.released(u.t), recommended)
 	u.refuses("drop recommended", otherValue)
 	u.refuses("drop recommended", "--reset-values")
 	u.allows(reuse, "--set=recommended=false")
@@ -160,9 +157,19 @@ func dropRecommended(u *upgrader) {
 	u.applies("--set=recommended=false")
 }
 
+// releasedWithReusedDefaults returns the released chart with the defaults that --reuse-values carries over from a chart without confirmRevision.
+func releasedWithReusedDefaults(t *testing.T) string {
+	dir := vault.released(t)
+	defaults := strings.Replace(read(t, filepath.Join(dir, "files", "defaults.yaml")), "confirmRevision: 0\n", "", 1)
+	if err := os.WriteFile(filepath.Join(dir, "values.yaml"), []byte(defaults), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // reuseAfterFailure: the failed upgrade changes the servers, but Helm reuses the revision before it.
 func reuseAfterFailure(u *upgrader) {
-	u.install(vault.released(u.t, firstRecommended), "--set", raftValues)
+	u.install(releasedWithReusedDefaults(u.t), "--set", raftValues)
 	if _, err := u.upgrade(reuse, recommended, "--set=server.ha.replicas=5", "--wait", "--timeout=1s"); err == nil {
 		u.t.Fatal("the servers became ready without nodes")
 	}
@@ -183,7 +190,7 @@ func reuseAfterFailure(u *upgrader) {
 
 func dropOperatorValues(u *upgrader) {
 	u.flags = []string{"--set=crds.install=false"}
-	u.install(operatorChart.released(u.t, firstRecommended), with(u.flags, recommended, "--set=fullnameOverride=own")...)
+	u.install(operatorChart.released(u.t), with(u.flags, recommended, "--set=fullnameOverride=own")...)
 	u.refuses("recommended=false")
 	u.allows("--set=recommended=false")
 
@@ -209,7 +216,7 @@ func upgradeToTrial(u *upgrader) {
 
 func dropQuorum(u *upgrader) {
 	const ha, five = "--set=" + raftValues, "--set=server.ha.replicas=5"
-	u.install(vault.released(u.t, releases[0]), ha, five, "--set=server.tls.enabled=true,server.tls.secretName=own,server.peerUnseal.enabled=true")
+	u.install(vault.released(u.t), ha, five, "--set=server.tls.enabled=true,server.tls.secretName=own,server.peerUnseal.enabled=true")
 	u.refuses("certificate in the Secret own", ha, "--set=server.tls.enabled=true")
 	u.refuses("one standalone server", five)
 	u.refuses("development server", "--set=server.dev.enabled=true")

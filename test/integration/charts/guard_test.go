@@ -3,6 +3,8 @@
 package charts
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -82,7 +84,7 @@ func TestGuardPolicy(t *testing.T) {
 		"scale":   guardServers,
 		"trial":   guardTrial,
 		"seals":   guardSeals,
-		"earlier": guardEarlierCharts,
+		"bare":    guardWithoutAnnotations,
 		"keyid":   guardKeyID,
 		"off":     guardExplicitFalse,
 		"stale":   guardStaleConfirmation,
@@ -180,17 +182,21 @@ func guardSeals(s guarded) {
 	s.applies(recommended, seals(transit), token)
 }
 
-func guardEarlierCharts(s guarded) {
-	earlier := vault.released(s.t, releases[len(releases)-1])
-	if out, err := s.sync(earlier, recommended); err != nil {
-		s.t.Fatal(out)
+// A rollback can apply objects that lack the policy's annotations.
+func guardWithoutAnnotations(s guarded) {
+	bare := vault.released(s.t)
+	const noAnnotations = `{{ define "vault.guard.annotations" }}{{ end }}`
+	file := filepath.Join(bare, "templates", "_guard.tpl")
+	templates := strings.Replace(read(s.t, file), `define "vault.guard.annotations"`, `define "unused"`, 1) + noAnnotations
+	if err := os.WriteFile(file, []byte(templates), 0o600); err != nil {
+		s.t.Fatal(err)
 	}
-	s.install(recommended)
 
-	if out, _ := s.sync(earlier); strings.Count(out, "denied request") != 2 {
-		s.t.Errorf("an earlier chart without recommended=true:\n%s", out)
+	s.install(recommended)
+	if out, _ := s.sync(bare); strings.Count(out, "denied request") != 2 {
+		s.t.Errorf("a rollback without recommended=true:\n%s", out)
 	}
-	if out, err := s.sync(earlier, recommended); err != nil {
+	if out, err := s.sync(bare, recommended); err != nil {
 		s.t.Errorf("the rollback: %s", out)
 	}
 }
@@ -293,7 +299,7 @@ func guardNamespaceAdmin(s guarded) {
 	flags := []string{"--kube-as-user=tenant", "--no-hooks", recommended,
 		"--set=server.priorityClassName=mine,server.authDelegator.enabled=false,server.serviceAccount.serviceDiscovery.enabled=false"}
 
-	s.mustHelm(s.t, "install", with([]string{vault.released(s.t, releases[len(releases)-1])}, flags...)...)
+	s.mustHelm(s.t, "install", with([]string{vault.released(s.t)}, flags...)...)
 	s.mustHelm(s.t, "upgrade", with([]string{vault.dir()}, flags...)...)
 }
 

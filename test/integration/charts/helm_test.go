@@ -3,7 +3,6 @@
 package charts
 
 import (
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -33,27 +32,10 @@ func (h helmBinary) major(t *testing.T) string {
 	return major
 }
 
-// releases are the commits that users may upgrade from.
-var releases = former.Releases()
-
-// released extracts the chart of a release from the history, and returns its directory.
-func (c chart) released(t *testing.T, commit string) string {
+// released returns the directory of the previous release's chart.
+func (c chart) released(t *testing.T) string {
 	t.Helper()
-	git := []string{"-c", "safe.directory=*", "-C", "../../.."}
-	if exec.CommandContext(t.Context(), "git", append(git, "cat-file", "-e", commit+"^{commit}")...).Run() != nil {
-		t.Fatal("this test needs the history with the released charts: git fetch --unshallow")
-	}
-	dir := t.TempDir()
-	archive := filepath.Join(dir, "chart.tar")
-	for _, cmd := range []*exec.Cmd{
-		exec.CommandContext(t.Context(), "git", append(git, "archive", "--output", archive, commit, "charts/"+string(c))...),
-		exec.CommandContext(t.Context(), "tar", "-x", "-f", archive, "-C", dir),
-	} {
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", cmd, err, out)
-		}
-	}
-	return filepath.Join(dir, "charts", string(c))
+	return filepath.Join(former.Sources(t, former.Commit), "charts", string(c))
 }
 
 // release is a Helm release in a namespace of the same name.

@@ -115,18 +115,17 @@ func TestOperatorDefinitionsUnderHelm(t *testing.T) {
 	withEachHelm(t, func(t *testing.T, h helmBinary) {
 		in.T, in.binary = t, h
 		in.testDefinitions()
-		for _, commit := range releases {
-			in.helm("install", operatorChart.released(t, commit))
-			before := in.kubectl("get", "crd", pkiDefinition, "-o", "jsonpath={.metadata.uid}")
-			in.helm("upgrade", operatorChart.dir(), "--reuse-values")
-			in.wantOurs("after an upgrade from " + commit)
-			in.helm("rollback", "1")
-			in.helm("uninstall")
-			if in.kubectl("get", "crd", pkiDefinition, "-o", "jsonpath={.metadata.uid}") != before {
-				t.Errorf("the upgrade from %s replaced a definition", commit)
-			}
-			in.kubectl("delete", "-f", "../../../config/crd")
+
+		in.helm("install", operatorChart.released(t))
+		before := in.kubectl("get", "crd", pkiDefinition, "-o", "jsonpath={.metadata.uid}")
+		in.helm("upgrade", operatorChart.dir(), "--reuse-values")
+		in.wantOurs("after an upgrade from the release")
+		in.helm("rollback", "1")
+		in.helm("uninstall")
+		if in.kubectl("get", "crd", pkiDefinition, "-o", "jsonpath={.metadata.uid}") != before {
+			t.Error("the upgrade from the release replaced a definition")
 		}
+		in.kubectl("delete", "-f", "../../../config/crd")
 	})
 }
 

@@ -115,7 +115,7 @@ func TestVaultReportAlerts(t *testing.T) {
 			firing{0: "DataMismatch/critical/"}},
 		"a pod joins late":     {"", timeline{report: always, `vault_core_unsealed{pod="vault-2"}`: "0x29 1x40"}, firing{14: "NodeSealed/warning/node_sealed", 30: ""}},
 		"only another release": {"", timeline{report: before, `vault_doctor_status{pod="vault-test-0"}`: always}, firing{33: "NoLeader/critical/"}},
-		"an earlier release":   {"", timeline{`vault_core_active{pod="vault-0"}`: always}, firing{10: "ReportMissing/warning/"}},
+		"no report":            {"", timeline{`vault_core_active{pod="vault-0"}`: always}, firing{10: "ReportMissing/warning/"}},
 		"only healthAlerts":    {rules + "backupAlerts=false" + rules + "sealAlerts=false", unsafe, firing{14: "Finding/warning/not_checked"}},
 		"no healthAlerts":      {rules + "healthAlerts=false", unsafe, nil},
 	} {

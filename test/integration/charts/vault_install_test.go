@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// upgradedValues are valid for every released chart, and render both claims, the TLS jobs and a rolling StatefulSet.
+// upgradedValues render both claims, the TLS jobs and a rolling StatefulSet.
 const upgradedValues = raftValues + ",server.auditStorage.enabled=true,server.tls.enabled=true,server.peerUnseal.enabled=true"
 
 // testVaultReleases runs on a control plane without nodes, so it leaves out hooks. Each subtest uninstalls its release.
@@ -17,22 +17,21 @@ func testVaultReleases(t *testing.T, r release) {
 	t.Run("peer unseal", func(t *testing.T) { testUpdateStrategy(t, r) })
 	t.Run("egress", func(t *testing.T) { testEgressUpgrade(t, r) })
 	t.Run("scale", func(t *testing.T) { testScale(t, r) })
-	for _, commit := range releases {
-		t.Run("from "+commit, func(t *testing.T) {
-			r.mustHelm(t, "install", vault.released(t, commit), "--no-hooks", "--set", upgradedValues)
-			kept := r.fields(t, keptFields)
 
-			// An upgrade rolls, even if the release was installed with OnDelete. See testUpdateStrategy.
-			upgraded := maps.Clone(kept)
-			upgraded["StatefulSet/vault.spec.updateStrategy"] = `{"type":"RollingUpdate"}`
-			r.mustHelm(t, "upgrade", vault.dir(), "--no-hooks", "--reuse-values")
-			r.checkFields(t, "the upgrade", keptFields, upgraded)
+	t.Run("from the release", func(t *testing.T) {
+		r.mustHelm(t, "install", vault.released(t), "--no-hooks", "--set", upgradedValues)
+		kept := r.fields(t, keptFields)
 
-			r.mustHelm(t, "rollback", "1")
-			r.checkFields(t, "the rollback", keptFields, kept)
-			r.mustHelm(t, "uninstall")
-		})
-	}
+		// An upgrade rolls, even if the release was installed with OnDelete. See testUpdateStrategy.
+		upgraded := maps.Clone(kept)
+		upgraded["StatefulSet/vault.spec.updateStrategy"] = `{"type":"RollingUpdate"}`
+		r.mustHelm(t, "upgrade", vault.dir(), "--no-hooks", "--reuse-values")
+		r.checkFields(t, "the upgrade", keptFields, upgraded)
+
+		r.mustHelm(t, "rollback", "1")
+		r.checkFields(t, "the rollback", keptFields, kept)
+		r.mustHelm(t, "uninstall")
+	})
 }
 
 // wantStatefulSet checks a field of the release's StatefulSet.

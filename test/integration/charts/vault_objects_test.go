@@ -311,7 +311,7 @@ func TestVaultTelemetry(t *testing.T) {
 		{name: "only seals", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=false", "serverTelemetry.prometheusRules.backupAlerts=false", "serverTelemetry.prometheusRules.secretAlerts=false"), file: rules, want: map[string]string{
 			".spec.groups[*].rules[*].alert": "StrongroomSealUnhealthy StrongroomSealChangePending",
 		}},
-		{name: "values reused from a release without healthAlerts", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=null"), file: rules, want: map[string]string{
+		{name: "an empty healthAlerts", set: with(ruled[:1], "serverTelemetry.prometheusRules.healthAlerts=null"), file: rules, want: map[string]string{
 			".spec.groups[0].rules[*].alert": "StrongroomNoLeader *",
 		}},
 		{name: "scrapes would be refused", set: with(on, ruled[0]), file: "warnings-configmap.yaml", want: map[string]string{".data.warnings": "*refuse every scrape*"}},

@@ -1,23 +1,16 @@
-defaults:
-  values: {}
+defaults: {}
 
 all-components:
-  values:
-    controller: {replicas: 2, podDisruptionBudget: {enabled: true, maxUnavailable: 1}}
-    defaultVaultConnection: {enabled: true, address: "https://vault.vault:8200", caCertSecret: vault-ca}
-    defaultAuthMethod: {enabled: true, kubernetes: {role: app, tokenAudiences: [vault]}}
-    telemetry: {serviceMonitor: {enabled: true}, alerts: {enabled: true}, dashboard: {enabled: true}}
+  controller: {replicas: 2, podDisruptionBudget: {enabled: true, maxUnavailable: 1}}
+  defaultVaultConnection: {enabled: true, address: "https://vault.vault:8200", caCertSecret: vault-ca}
+  defaultAuthMethod: {enabled: true, kubernetes: {role: app, tokenAudiences: [vault]}}
+  telemetry: {serviceMonitor: {enabled: true}, alerts: {enabled: true}, dashboard: {enabled: true}}
 
 namespaces:
-  values:
-    watchNamespaces: [myapp]
-    controller: {manager: {resources: {limits: {cpu: null}}}, podSecurityContext: {seccompProfile: null}}
+  watchNamespaces: [myapp]
+  controller: {manager: {resources: {limits: {cpu: null}}}, podSecurityContext: {seccompProfile: null}}
 
 config-resources:
-  since: 96dfe09b
-  values:
-    configResources: {enabled: true}
+  configResources: {enabled: true}
 
-recommended:
-  since: b1d21557
-  values: {recommended: true}
+recommended: {recommended: true}
