@@ -1,6 +1,6 @@
 # The chart's values and their defaults. Values written for HashiCorp's chart of the same name have the same meaning here. Values that this operator
 # does not use are accepted with a warning. An empty (null) value selects the default. Inside resources, security contexts and the dashboard's
-# labels, null removes the key. templates/_nulls.tpl lists the values where null is refused, such as tests.enabled.
+# labels, null removes the key.
 
 # The recommended set-up of docs/guides/install.md. It changes the default of serverTLSSecret to vault/vault-tls.
 # A VaultSecret or VaultStaticSecret without a login then uses the role apps, at the Service that this Secret's certificate names.

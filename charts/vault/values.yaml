@@ -3,7 +3,6 @@
 # and can use expressions such as {{ .Release.Name }}.
 #
 # An empty (null) value selects the default. templates/_defaults.tpl lists the values where it means "none", such as server.affinity.
-# templates/_nulls.tpl lists those where it is refused, such as global.tlsDisable.
 #
 # In default names such as NAME-tls, NAME is the StatefulSet's name. If the release is called vault, NAME is vault.
 

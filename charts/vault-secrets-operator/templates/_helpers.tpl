@@ -165,6 +165,9 @@ tolerations:
 
 {{/* Refuses what cannot work, and says what to do. */}}
 {{- define "vso.checks" -}}
+{{- if not .Values.watchNamespaces -}}
+{{- include "strongroom.values.refuseEmpty" (dict "paths" (list "hooks.upgradeCRDs.enabled") "root" .) -}}
+{{- end -}}
 {{- include "strongroom.image.check" (dict "images" (include "vso.images" .) "name" "strongroom-operator" "root" .) -}}
 {{- if not (has (((.Values.controller.controllerConfigMapYaml).metrics).bindAddress | default ":8080") (list ":8080" "0.0.0.0:8080")) -}}
 {{- fail "controller.controllerConfigMapYaml.metrics.bindAddress would not change the address that serves the metrics. Remove the value. To set the address, add --metrics-bind-address to controller.manager.extraArgs" -}}

@@ -138,48 +138,23 @@ dict "rules" (lines of "PATH PATH…: reason"; the widest section applies, then 
 {{- end -}}
 
 {{/*
-Lists the values that the user left empty, one per line: dict "paths" (separated by white space) "root" $.
-Helm deletes a null, so this looks for a missing key. A whole section that is missing has only ever meant its defaults.
+Refuses a null where the default is less safe than "off" or "none", which the user may have meant: dict "paths" (a list) "root" $.
+Helm deletes a null, so this looks for a key that is missing from its section. With --reuse-values a new key is missing too, so never list one.
 */}}
-{{- define "strongroom.nulls.find" -}}
-{{- range $path := regexFindAll "\\S+" .paths -1 -}}
+{{- define "strongroom.values.refuseEmpty" -}}
+{{- $empty := list -}}
+{{- range $path := .paths -}}
   {{- $section := dict -}}
-  {{- $given := $.root.Values.defaultsRestored.given -}}
+  {{- $value := $.root.Values.defaultsRestored.given -}}
   {{- range splitList "." $path -}}
-    {{- $section = $given -}}
-    {{- $given = index ($given | default dict) . -}}
+    {{- $section = $value -}}
+    {{- $value = index ($value | default dict) . -}}
   {{- end -}}
-  {{- if and (kindIs "map" $section) (kindIs "invalid" $given) }}{{ println $path }}{{ end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Takes the arguments of strongroom.nulls.find. */}}
-{{- define "strongroom.nulls.refuse" -}}
-{{- $problems := list -}}
-{{- range $path := regexFindAll "\\S+" (include "strongroom.nulls.find" .) -1 -}}
-  {{- $default := $.root.Values -}}
-  {{- range splitList "." $path }}{{ $default = index $default . }}{{ end -}}
-
-  {{- $hint := print "the default is " (toJson $default) -}}
-  {{- if kindIs "map" $default -}}
-    {{- $hint = "set its keys one by one" -}}
-  {{- else if contains "\n" (toString $default) -}}
-    {{- $hint = "\"\" means none" -}}
-  {{- end -}}
-  {{- $problems = append $problems (printf "%s (%s)" $path $hint) -}}
+  {{- if and (kindIs "map" $section) (kindIs "invalid" $value) }}{{ $empty = append $empty $path }}{{ end -}}
 {{- end -}}
 
-{{- with $problems -}}
-  {{- fail (join "\n" (list
-    (printf "these values are empty (null), which meant the default in some releases of this chart, and off or none in others:\n  - %s" (join "\n  - " .))
-    "Set each to the value that you mean, or remove it from your values to get the default")) -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Takes the arguments of strongroom.nulls.find. */}}
-{{- define "strongroom.nulls.warnings" -}}
-{{- range regexFindAll "\\S+" (include "strongroom.nulls.find" .) -1 }}
-{{ . }}: is empty (null), so it has its default. In the first releases, empty meant off or none. Set it, or remove it from your values
+{{- with $empty -}}
+  {{- fail (printf "these values are empty (null), and their defaults would weaken TLS or grant access: %s. Set each one, or remove it from your values to accept its default" (join ", " .)) -}}
 {{- end -}}
 {{- end -}}
 

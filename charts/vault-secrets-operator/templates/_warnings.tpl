@@ -3,7 +3,6 @@
 {{- $open := include "vso.defaults.verbatim" . | splitList " " -}}
 {{- include "strongroom.values.ignored" (dict "rules" (include "vso.warnings.rules" .) "implicit" "{}" "open" $open "root" .) -}}
 {{- include "strongroom.image.warnings" (dict "images" (include "vso.images" .) "name" "strongroom-operator" "root" .) -}}
-{{- include "vso.nulls.warnings" . -}}
 {{- range .Values.controller.manager.extraEnv -}}
 {{- if and (regexMatch "^(VSO|VAULT)_\\w+$" (toString .name)) (ne .name "VSO_GLOBAL_TRANSFORMATION_OPTIONS") }}
 controller.manager.extraEnv: the operator ignores {{ .name }}

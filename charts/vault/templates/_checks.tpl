@@ -1,5 +1,6 @@
 {{/* What values are refused, and what to do instead. The schema has refused what is of a wrong type before. */}}
 {{- define "vault.checks" -}}
+{{- include "vault.checks.emptyValues" . -}}
 {{- include "vault.takeover.checks" . -}}
 {{- include "vault.injector.checks" . -}}
 {{- include "strongroom.image.check" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
@@ -33,6 +34,29 @@
   {{- fail "server.peerUnseal.enabled needs peers: set server.ha.enabled=true and server.ha.raft.enabled=true" -}}
 {{- end -}}
 {{- include "vault.upgrade.checks" . -}}
+{{- end -}}
+
+{{/* Each value is checked only while it has an effect. */}}
+{{- define "vault.checks.emptyValues" -}}
+{{- $server := .Values.server -}}
+{{- $mode := include "vault.mode" . -}}
+{{- $paths := list -}}
+{{- if and (ne $mode "external") (not $server.tls.enabled) }}{{ $paths = append $paths "global.tlsDisable" }}{{ end -}}
+{{- if and $mode (or $server.serviceAccount.create $server.serviceAccount.name) }}{{ $paths = append $paths "server.authDelegator.enabled" }}{{ end -}}
+{{- if eq $mode "dev" }}{{ $paths = append $paths "server.dev.devRootToken" }}{{ end -}}
+
+{{- if and (include "vault.runs" .) (not .Values.recommended) -}}
+  {{- if include "vault.serviceDiscovery" . }}{{ $paths = append $paths "server.serviceAccount.serviceDiscovery.enabled" }}{{ end -}}
+  {{- if $server.tls.enabled }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}
+{{- end -}}
+
+{{- /* The default configuration would add its own listener and storage to the user's file. */ -}}
+{{- if contains "-config" (toString $server.extraArgs) -}}
+  {{- if eq $mode "standalone" }}{{ $paths = append $paths "server.standalone.config" }}{{ end -}}
+  {{- if include "vault.raft" . }}{{ $paths = append $paths "server.ha.raft.config" }}{{ end -}}
+{{- end -}}
+
+{{- include "strongroom.values.refuseEmpty" (dict "paths" $paths "root" .) -}}
 {{- end -}}
 
 {{/* Refuses source ranges that a Service outside the cluster would not enforce. */}}

@@ -1,5 +1,5 @@
 {{/*
-An empty (null) value usually means the default. Helm drops such a value together with its default, and templates cannot read values.yaml, so files/defaults.yaml
+An empty (null) value selects the default. Helm drops such a value together with its default, and templates cannot read values.yaml, so files/defaults.yaml
 repeats it. Every template begins with "vault.defaults", which puts the defaults back into .Values once.
 The upgrade checks must tell a dropped value from an explicit one, so defaultsRestored keeps the values as they were given.
 */}}
@@ -10,7 +10,6 @@ The upgrade checks must tell a dropped value from an explicit one, so defaultsRe
 {{- include "vault.defaults.restore" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml) "path" "") -}}
 {{- $_ := set .Values "defaultsRestored" (dict "given" $given) -}}
 {{- if .Values.recommended }}{{ include "vault.recommended.apply" . }}{{ end -}}
-{{- include "vault.nulls.check" . -}}
 {{- end -}}
 {{- end -}}
 

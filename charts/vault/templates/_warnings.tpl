@@ -5,7 +5,6 @@
 {{- include "strongroom.values.ignored" (dict "rules" $rules "implicit" (include "vault.warnings.implicit" .) "open" $open "root" .) -}}
 {{- include "strongroom.image.warnings" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
 {{- include "vault.openbao.warnings" . -}}
-{{- include "vault.nulls.warnings" . -}}
 {{- if and (include "vault.restore.on" .) .Values.server.restore.at }}
 server.restore.at: remove this value after the restore. Otherwise the next restore ignores all newer snapshots
 {{- end -}}

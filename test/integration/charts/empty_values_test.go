@@ -21,7 +21,27 @@ func TestOperatorEmptyValues(t *testing.T) {
 		"controller.manager.resources.*", "hooks.resources.*", "telemetry.dashboard.labels.*")
 }
 
-// testEmptyValues empties every value and every section that values.yaml or the schema names, except the ambiguous ones.
+// refusedNulls are those of TestUnsafeNullsRefused that have an effect with allFeatures.
+var refusedNulls = map[chart][]string{
+	vault:         {"server.authDelegator.enabled", "server.serviceAccount.serviceDiscovery.enabled", "server.tls.source"},
+	operatorChart: {"hooks.upgradeCRDs.enabled"},
+}
+
+// allFeatures returns values that switch the chart's features on.
+func (c chart) allFeatures(t *testing.T) map[string]any {
+	if c == vault {
+		return withValue(parseValues(t, everything), []string{"server", "tls", "enabled"}, true)
+	}
+
+	return parseValues(t, `
+crds: {install: false} # they are long, and no other value changes them
+defaultVaultConnection: {enabled: true, address: "http://vault:8200"}
+defaultAuthMethod: {enabled: true, kubernetes: {role: app}}
+telemetry: {serviceMonitor: {enabled: true}, dashboard: {enabled: true}, alerts: {enabled: true}}
+`)
+}
+
+// testEmptyValues empties every value and every section that values.yaml or the schema names, except the refused ones.
 // The chart must render as if the value were left out. The paths in removable, where a final * stands for all keys below,
 // are the documented exceptions: emptying them must change the result.
 func testEmptyValues(t *testing.T, c chart, removable ...string) {
@@ -45,7 +65,7 @@ func testEmptyValues(t *testing.T, c chart, removable ...string) {
 	// Rendering is slow, so values that should change nothing are emptied together. Those of one depth cannot contain each other.
 	byDepth := map[int]map[string]any{}
 	for _, path := range valuePaths(t, c) {
-		if slices.Contains(strings.Fields(refusedNulls[c]+" "+warnedNulls[c]), path) {
+		if slices.Contains(refusedNulls[c], path) {
 			continue
 		}
 		names := strings.Split(path, ".")
