@@ -19,9 +19,6 @@
 {{- $flag := "--server-tls-secret=" -}}
 {{- $secret := (first .live.spec.template.spec.containers).args | join " " | regexFind (print $flag `\S+`) | trimPrefix $flag -}}
 {{- $isSecretSet := or $values.serverTLSSecret (contains $flag (join " " $values.controller.manager.extraArgs)) -}}
-
-{{- /* Earlier charts wrote no annotation, and their recommended=true only selected this Secret. */ -}}
-{{- $isDefaultSecret := eq $secret "vault/vault-tls" -}}
 {{- $wasRecommended := hasKey .live.metadata.annotations "strongroom/recommended" -}}
 
 {{- if and $wasRecommended (not $values.recommended) -}}
@@ -30,12 +27,11 @@ drop recommended=true (if intended, set recommended=false)
   {{- end -}}
 {{- end -}}
 
-{{- if or (not $secret) $isSecretSet -}}
-{{- else if and $isDefaultSecret $values.recommended -}}
-{{- else if include "strongroom.upgrade.isExplicit" (list .root "serverTLSSecret") -}}
-{{- else if not $isDefaultSecret }}
+{{- /* recommended=true supplies this Secret, and the check above covers its loss. */ -}}
+{{- $followsRecommended := and (eq $secret "vault/vault-tls") (or $wasRecommended $values.recommended) -}}
+{{- if and $secret (not $isSecretSet) (not $followsRecommended) -}}
+  {{- if not (include "strongroom.upgrade.isExplicit" (list .root "serverTLSSecret")) }}
 drop serverTLSSecret={{ $secret }}, the servers' CA (if intended, set serverTLSSecret="")
-{{- else if not (include "strongroom.upgrade.isExplicit" (list .root "recommended")) }}
-turn off TLS to the servers (if intended, set recommended=false)
+  {{- end -}}
 {{- end -}}
 {{- end -}}

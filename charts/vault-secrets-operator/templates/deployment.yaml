@@ -130,7 +130,6 @@ spec:
           {{- if or .Values.recommended $manager.extraEnv }}
           env:
             {{- if .Values.recommended }}
-            {{- /* An older image ignores a new variable, but exits on a new flag. */}}
             - name: STRONGROOM_APPS_ROLE
               value: "true"
             - name: STRONGROOM_REPORT_OWN_SERVER

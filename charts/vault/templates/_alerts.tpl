@@ -22,7 +22,7 @@ and ranges of five minutes bridge a failover. A failed scrape or a deleted pod h
 {{- if get $.rules $value }}{{ $checks = append $checks $check }}{{ end -}}
 {{- end -}}
 {{- $findings := printf "%s,check=~%q" .pods (join "|" $checks) -}}
-{{- /* The second ServiceMonitor omits vault_core_active, which users sum, and earlier releases have no report. */ -}}
+{{- /* The second ServiceMonitor omits vault_core_active, which users sum, and an active server's report may be missing. */ -}}
 {{- $leader := printf "(max_over_time(vault_core_active{%s}[5m]) == 1 or max_over_time(vault_doctor_status{%s}[5m]))" .pods .pods -}}
 # One series for each code, with its highest severity.
 - record: strongroom:findings:recent

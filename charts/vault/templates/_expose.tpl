@@ -15,7 +15,7 @@
 
 {{/*
 Only Traefik can connect, because only it and the servers have a certificate from the chart's CA. So X-Forwarded-For is trusted
-from every address. An older image refuses this type of listener, which stops the rollout at the first pod.
+from every address.
 */}}
 {{- define "vault.expose.hcl" -}}
 listener "public" {

@@ -172,8 +172,8 @@ Helm deletes a null, so this looks for a key that is missing from its section. W
 {{/*
 "true" if the user set a value that is null in values.yaml: list $ PATH.
 
---reuse-values also supplies the defaults of an earlier chart, which has no confirmRevision and no such nulls. They match the live objects,
-unless a failed upgrade has changed those. Only then can a default be mistaken for a request.
+--reuse-values carries a release's stored defaults from one upgrade to the next. Those without confirmRevision have no such nulls.
+They match the live objects, unless a failed upgrade has changed those. Only then can a default be mistaken for a request.
 */}}
 {{- define "strongroom.upgrade.isExplicit" -}}
 {{- $root := first . -}}

@@ -1,7 +1,4 @@
-{{/*
-server.trial becomes a flag, so that it works with every configuration. An earlier release exits on an unknown flag,
-but would ignore an unknown setting and run as production.
-*/}}
+{{/* server.trial becomes a flag, so that it works with every configuration. */}}
 {{- define "vault.trial.flag" -}}
 {{- if kindIs "bool" .Values.server.trial }} -trial={{ .Values.server.trial }}{{ end -}}
 {{- end -}}

@@ -1,7 +1,7 @@
 {{/*
 Refuses an upgrade that would lose the servers, their quorum, TLS or a seal, unless a value asks for that. Each check prints one loss per line.
 
-The checks read the live objects, so they also cover earlier charts and failed upgrades. Under helm template and Argo CD, they find nothing: see _guard.tpl.
+The checks read the live objects, so they also cover failed upgrades. Under helm template and Argo CD, they find nothing: see _guard.tpl.
 A forbidden lookup fails the upgrade, so an ordinary upgrade reads only objects that Helm must read anyway.
 */}}
 {{- define "vault.upgrade.checks" -}}

@@ -40,7 +40,7 @@ spec:
   variables:
     - name: before
       expression: oldObject.metadata.?annotations[?"strongroom/protected"].orValue("").split(", ")
-    {{- /* An earlier chart writes no annotation. A rollback to it is checked only by the fields below. */}}
+    {{- /* Helm's history may have revisions without the annotation. A rollback to one is checked only by the fields below. */}}
     - name: after
       expression: object.metadata.?annotations[?"strongroom/protected"].optMap(text, text.split(", ")).orValue(variables.before)
     - name: version

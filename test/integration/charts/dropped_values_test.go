@@ -198,6 +198,10 @@ func dropOperatorValues(u *upgrader) {
 	u.refuses("drop serverTLSSecret=a/b", recommended)
 	u.refuses("drop recommended", "--set=serverTLSSecret=a/b,fullnameOverride=own")
 	u.applies(recommended, "--set=serverTLSSecret=")
+
+	u.applies("--set=recommended=false,serverTLSSecret=vault/vault-tls")
+	u.refuses("drop serverTLSSecret=vault/vault-tls", "--set=recommended=false")
+	u.allows(recommended)
 }
 
 // upgradeToTrial checks that a trial can become production, but not the reverse.
