@@ -71,6 +71,12 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 	return nil
 }
 
+// WasLedByOlderRelease reports whether the last leader in this node's data ran a release that the cluster port refuses.
+func (m *Member) WasLedByOlderRelease(ctx context.Context) bool {
+	rec, version, err := readCached(ctx, m, m.records.Load().leaders, LeaderPath)
+	return err == nil && version != 0 && !rec.MarksChanges
+}
+
 // Leader returns the leader, if one is known. APIAddr and Since are empty until its record reaches this node.
 func (m *Member) Leader() (Leader, bool) {
 	if m == nil {

@@ -283,12 +283,9 @@ func (n *Node) Start(forwarded http.Handler) error {
 			return err
 		}
 	}
-	hasMajority, err := n.checkPeerReleases(n.ctx) // before the node can unseal, or pass a readiness probe
+	hasMajority, err := n.refuseOlderPeers()
 	if err != nil {
 		return err
-	}
-	if !hasMajority {
-		n.Go(n.exitIfPeersAreOlder)
 	}
 	waits, err := n.InPlace.Start()
 	if err != nil {
@@ -297,7 +294,10 @@ func (n *Node) Start(forwarded http.Handler) error {
 	if identity == nil && len(n.config.Join.Targets) > 0 {
 		n.Go(n.Joiner.AwaitInvitation)
 	}
-	n.Go(n.Unsealer.Run)
+	n.Go(func(ctx context.Context) {
+		n.delayUnseal(ctx, hasMajority)
+		n.Unsealer.Run(ctx)
+	})
 	if !waits {
 		n.Go(n.Restorer.Run)
 		n.Go(n.Restorer.FollowSettings)

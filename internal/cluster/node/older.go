@@ -12,18 +12,44 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 )
 
-// exitIfPeersAreOlder stops a node that was upgraded too far, so that a rollout stops before it takes the older nodes' quorum.
-// It returns once the node has reached a majority. From then on, the cluster port refuses an older node, and this one keeps running.
-func (n *Node) exitIfPeersAreOlder(ctx context.Context) {
-	for timing.Sleep(ctx, time.Second) {
-		hasMajority, err := n.checkPeerReleases(ctx)
-		if err != nil {
-			n.Fail(err)
-			return
+// maxUnsealDelay is bounded, because a StatefulSet with OrderedReady starts no second pod until the first is unsealed.
+const maxUnsealDelay = time.Minute
+
+// refuseOlderPeers stops a node that was upgraded too far, so that a rollout stops before it takes the older nodes' quorum.
+// It closes the channel once the node has reached a majority. From then on, the cluster port refuses an older node, and this
+// one keeps running.
+func (n *Node) refuseOlderPeers() (<-chan struct{}, error) {
+	hasMajority, err := n.checkPeerReleases(n.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	reached := make(chan struct{})
+	n.Go(func(ctx context.Context) {
+		for !hasMajority && timing.Sleep(ctx, time.Second) {
+			var err error
+			hasMajority, err = n.checkPeerReleases(ctx)
+			if err != nil {
+				n.Fail(err)
+				return
+			}
 		}
-		if hasMajority {
-			return
-		}
+		close(reached)
+	})
+	return reached, nil
+}
+
+// delayUnseal waits for a majority if an older release was active last. A new pod may not reach its peers at once, and would
+// pass its readiness probe if it unsealed itself meanwhile.
+func (n *Node) delayUnseal(ctx context.Context, hasMajority <-chan struct{}) {
+	if m := n.Member(); m == nil || !m.WasLedByOlderRelease(ctx) {
+		return
+	}
+
+	select {
+	case <-hasMajority:
+	case <-time.After(maxUnsealDelay):
+	case <-ctx.Done():
 	}
 }
 

@@ -24,13 +24,21 @@ type mixedCluster struct {
 	binaries []string // by node
 }
 
+// newMixedCluster returns an unsealed cluster.
 func newMixedCluster(t *testing.T, binaries ...string) *mixedCluster {
+	c := startMixedCluster(t, "", binaries...)
+	c.must(c.Ready(t.Context()))
+	return c
+}
+
+// startMixedCluster returns an uninitialized cluster, whose nodes all have config.
+func startMixedCluster(t *testing.T, config string, binaries ...string) *mixedCluster {
 	c := &mixedCluster{t: t, binaries: binaries}
-	c.Cluster = cluster.NewWith(t, cluster.Options{Nodes: len(binaries), Patience: 5, Wrap: func(i int, command []string) []string {
+	selectBinary := func(i int, command []string) []string {
 		command[0] = cmp.Or(c.binaries[i], command[0])
 		return command
-	}})
-	c.must(c.Ready(t.Context()))
+	}
+	c.Cluster = cluster.NewWith(t, cluster.Options{Nodes: len(binaries), Config: config, Patience: 5, Wrap: selectBinary})
 	return c
 }
 

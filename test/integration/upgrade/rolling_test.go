@@ -5,12 +5,13 @@ package upgrade_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/timing"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
@@ -100,7 +101,7 @@ func TestRollingUpgradeUnderLoad(t *testing.T) {
 	c.change(300)
 	load := startLoad(c.mixedCluster)
 
-	for c.binaries[0] != current || c.binaries[1] != current || c.binaries[2] != current {
+	for slices.Contains(c.binaries, released) {
 		next := slices.Index(c.Nodes, c.active())
 		if c.binaries[next] == current {
 			next = slices.Index(c.binaries, released)
@@ -121,25 +122,12 @@ func TestOlderPeersAreRefused(t *testing.T) {
 	c := newMixedCluster(t, older, older, older)
 	load := startLoad(c)
 	first, rest := c.Nodes[0], c.Nodes[1:]
-	refusals := func() int {
-		log, err := os.ReadFile(first.Log())
-		c.must(err)
-		return strings.Count(string(log), "this node cannot run beside node")
-	}
 
 	t.Log("the first upgraded node exits, and the others keep serving")
 	err := c.restart(0, current)
-	if err == nil || !strings.Contains(err.Error(), refusal) || refusals() != 1 {
+	if err == nil || !strings.Contains(err.Error(), refusal) {
 		t.Fatalf("got %v, want a refusal\n%s", err, first.Tail())
 	}
-	first.Kill()
-	load.awaitWrites(rest...)
-
-	t.Log("it also exits if it reaches them only after its start")
-	c.must(rest[0].Pause(), rest[1].Pause())
-	c.must(c.restart(0, current))
-	c.must(rest[0].Resume(), rest[1].Resume())
-	poll.Until(t, "the node has exited", func() bool { return !first.Running() && refusals() == 2 })
 	first.Kill()
 	load.awaitWrites(rest...)
 
@@ -162,6 +150,43 @@ func TestOlderPeersAreRefused(t *testing.T) {
 	load.awaitWrites(c.Nodes[:2]...)
 
 	c.install(2, current)
+	load.awaitWrites(c.Nodes...)
+	load.wantNothingLost()
+}
+
+// A new pod's network can take seconds to work. If the pod became ready meanwhile, Kubernetes would replace the next one.
+func TestNodeStaysSealedUntilItMeetsOlderPeers(t *testing.T) {
+	older := former.Release(t, "c61b628d")
+	seal := fmt.Sprintf("seal \"static\" {\n  current_key_id = \"1\"\n  current_key = %q\n}\n", strings.Repeat("ab", 32))
+	c := startMixedCluster(t, seal, older, older, older)
+	first, rest := c.Nodes[0], c.Nodes[1:]
+
+	client, err := first.Client("")
+	c.must(err)
+	keys, err := client.Sys().Init(&api.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
+	c.must(err)
+	c.Keys = &cluster.Keys{Root: keys.RootToken}
+	c.must(c.AwaitVoters(t.Context(), 3))
+	load := startLoad(c)
+
+	c.must(first.Terminate(), rest[0].Pause(), rest[1].Pause())
+	c.must(c.restart(0, current))
+	for start := time.Now(); time.Since(start) < 3*time.Second; timing.Sleep(t.Context(), 100*time.Millisecond) {
+		status, err := client.Sys().SealStatus()
+		c.must(err)
+		if !status.Sealed {
+			t.Fatal("the node has unsealed itself")
+		}
+	}
+
+	c.must(rest[0].Resume(), rest[1].Resume())
+	poll.Until(t, "the node has exited", func() bool { return !first.Running() && strings.Contains(first.Tail(), refusal) })
+	first.Kill()
+	load.awaitWrites(rest...)
+
+	t.Log("after all nodes have stopped, they unseal themselves")
+	c.must(rest[0].Terminate(), rest[1].Terminate())
+	c.must(c.restart(0, current), c.restart(1, current), c.restart(2, current))
 	load.awaitWrites(c.Nodes...)
 	load.wantNothingLost()
 }
