@@ -134,7 +134,10 @@ func nameOf(t reflect.Type) string {
 func camel(pkg, name string) string {
 	path := strings.TrimPrefix(pkg+"/", "github.com/strongroom/strongroom/")
 	if inner, ok := strings.CutPrefix(path, "internal/"); ok {
-		_, path, _ = strings.Cut(inner, "/") // the room says nothing to clients, and packages may move between rooms
+		path = inner
+		if !strings.HasPrefix(inner, "auth/") { // an auth method may have the name of an engine
+			_, path, _ = strings.Cut(inner, "/") // the room says nothing to clients, and packages may move between rooms
+		}
 	}
 	if strings.HasSuffix(pkg, "/internal/doctor") {
 		path = "doctor/" // or its Finding would take the name of the access review's
@@ -144,6 +147,9 @@ func camel(pkg, name string) string {
 	}
 	if path == "loadedsnapshot/" {
 		path = "loaded/" // generated clients depend on the name LoadedStatus
+	}
+	if path == "mountimport/" {
+		path = "takeover/" // and on the name TakeoverReport
 	}
 	for _, outer := range []string{"engine/", "openapi/", "health/"} {
 		path = strings.TrimPrefix(path, outer)
