@@ -93,7 +93,7 @@ type VaultPKISecretStatus struct {
 	// LastRotation is when the certificate was issued, in Unix seconds.
 	// +optional
 	LastRotation int64 `json:"lastRotation,omitempty"`
-	// LeaseSerialNumber names the certificate that the lease fields describe. An earlier release does not update them.
+	// LeaseSerialNumber names the certificate that the lease fields describe.
 	// +optional
 	LeaseSerialNumber string `json:"leaseSerialNumber,omitempty"`
 	// Leased is true if the certificate has a lease, because its role sets generate_lease.

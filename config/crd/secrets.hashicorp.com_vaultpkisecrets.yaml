@@ -538,7 +538,7 @@ spec:
                 type: integer
               leaseSerialNumber:
                 description: LeaseSerialNumber names the certificate that the lease
-                  fields describe. An earlier release does not update them.
+                  fields describe.
                 type: string
               leased:
                 description: Leased is true if the certificate has a lease, because

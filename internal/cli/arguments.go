@@ -80,7 +80,7 @@ func (c *Command) parse(sys IO, flags *flag.FlagSet, line commandLine) ([]string
 		return nil, err
 	}
 
-	// Releases printed the value in "read -field=a PATH -format=json" without quotes. Scripts rely on that.
+	// Scripts rely on "read -field=a PATH -format=json" printing the value without quotes.
 	ignoresLateFormat := c.Max < 0 && isGiven(flags, "field", "token-only")
 	for _, words := range line.late {
 		if _, isFormat := LateFormat(words[0]); isFormat && ignoresLateFormat {

@@ -9,7 +9,7 @@ import (
 )
 
 // envDescribe is set by the scripts that read "WORD<tab>DESCRIPTION", or the single line "<tab>files".
-// bash never gets a description. The scripts of earlier releases read only words.
+// bash never gets a description. Neither does an installed script that reads only words.
 const envDescribe = "STRONGROOM_COMP_DESCRIBE"
 
 // A shellLine is the command line up to the cursor, without its quoting.

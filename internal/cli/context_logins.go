@@ -11,14 +11,14 @@ import (
 
 const loginsVersion = 1
 
-// loginFile is the content of logins.json. It is not part of contexts.json, because earlier releases refuse unknown fields there.
+// loginFile is the content of logins.json. It is not part of contexts.json, because the readers of that file refuse unknown fields.
 type loginFile struct {
 	Version int                   `json:"version"`
 	Logins  map[string]loginEntry `json:"logins"` // by the context's name
 }
 
 type loginEntry struct {
-	// Context has the settings at the time of the login, without the token. An editor or an earlier release may have changed them since.
+	// Context has the settings at the time of the login, without the token. An editor may have changed them since.
 	Context SavedContext `json:"context"`
 	RememberedLogin
 }

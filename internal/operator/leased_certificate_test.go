@@ -119,9 +119,8 @@ func (w certificateWorld) checkUntouched(t *testing.T, name, first string) {
 	}
 }
 
-// downgradeStatus makes the status one of an earlier release, which has reissued the certificate after a rollback.
-// It records no lease, and plans its next sync much later.
-func (w certificateWorld) downgradeStatus(t *testing.T, name string) {
+// forgetLease makes the status one from before leases were recorded. It plans its next sync much later.
+func (w certificateWorld) forgetLease(t *testing.T, name string) {
 	w.kubectl(t, "", "patch", "vaultpkisecret", name, "-n", w.namespace, "--subresource=status", "--type=merge", "-p",
 		`{"status":{"leaseSerialNumber":"00","leased":null,"nextSyncTime":"2999-01-01T00:00:00Z"}}`)
 }
@@ -210,12 +209,12 @@ func testLeasedCertificateUpgrade(t *testing.T, p *plane) {
 	leased := w.request(t, "leased")
 
 	w.stop()
-	w.revokeTokens(t) // an earlier release logs out
+	w.revokeTokens(t) // as an operator that knew of no leases did at its exit
 	role["generate_lease"] = false
 	w.server.write(t, "pki/roles/switched", role)
 	poll.Until(t, "the revocations", func() bool { return w.isRevoked(t, leased) && w.isRevoked(t, switched) })
 	for _, name := range []string{"plain", "switched", "leased"} {
-		w.downgradeStatus(t, name)
+		w.forgetLease(t, name)
 	}
 
 	w.start(t)
@@ -224,6 +223,6 @@ func testLeasedCertificateUpgrade(t *testing.T, p *plane) {
 	w.replaced(t, "switched", switched)
 
 	w.server.write(t, "sys/seal", nil)
-	w.downgradeStatus(t, "plain")
+	w.forgetLease(t, "plain")
 	w.resync(t, "plain", "while sealed")
 }

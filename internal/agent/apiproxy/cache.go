@@ -57,7 +57,7 @@ type cachedResponse struct {
 	Body      []byte      `json:"body"`
 	At        time.Time   `json:"at"`
 
-	// HeadersInKey is false if an earlier release stored the response. Its request may then have had a code in a header.
+	// HeadersInKey is false for a response that was stored before keys included headers. Its request may then have had a code in a header.
 	HeadersInKey bool `json:"headers_in_key,omitempty"`
 }
 

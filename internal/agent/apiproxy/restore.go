@@ -64,7 +64,7 @@ func (c *cache) restore() {
 	for key, checked := range c.restoring {
 		var response cachedResponse
 		found := c.diskCache.GetInherited(recordName(key), &response)
-		if !found || renewalPath.MatchString(response.Path) { // earlier releases cached renewals
+		if !found || renewalPath.MatchString(response.Path) { // old caches contain renewals
 			c.diskCache.Delete(recordName(key))
 			close(checked)
 			continue

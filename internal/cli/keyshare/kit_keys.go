@@ -30,7 +30,7 @@ func KitShares(text, location string) ([]string, error) {
 }
 
 // ParseKitKeys returns the last password and the last list of shares in a file of kits, and whether earlier ones differ.
-// It does not need valid YAML, because earlier releases mixed messages into the kit, and people edit it.
+// It does not need valid YAML, because old kits have messages between their lines, and people edit them.
 func ParseKitKeys(text string) (keys KitKeys, conflict bool) {
 	secretEntry := regexp.MustCompile(`^\s+[A-Z][A-Z0-9_]*:`)
 

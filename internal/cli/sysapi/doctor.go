@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +55,6 @@ func FetchReport(ctx context.Context, client *api.Client) (doctor.Report, error)
 }
 
 func describeRefusal(ctx context.Context, client *api.Client, refused *api.ResponseError, header http.Header, o *doctor.Outage) {
-	text := strings.Join(refused.Errors, "; ")
 	switch refused.StatusCode {
 	case http.StatusForbidden:
 		o.Denied = true
@@ -65,25 +63,19 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 		}
 		return
 	case http.StatusNotFound:
-		o.Err = errors.New("this node or the active node has no sys/doctor, so upgrade both")
+		o.Err = errors.New("the server has no sys/doctor; check the address and the namespace, and that the server is not Vault")
 		return
 	}
 
-	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, text)
+	o.Err = fmt.Errorf("status %d: %s", refused.StatusCode, strings.Join(refused.Errors, "; "))
 	outage, isTyped := health.OutageIn(header)
 	o.Outage = outage
-	if !isTyped {
-		o.Outage = parseEarlierOutage(text, nil)
-	}
 
 	status, err := FetchStatus(ctx, client)
 	if err != nil {
 		return
 	}
 
-	if !isTyped {
-		o.Outage = parseEarlierOutage(text, status.Warnings)
-	}
 	if !isTyped && status.Fault != nil {
 		o.Faults = []health.Fault{*status.Fault}
 	}
@@ -107,30 +99,6 @@ func describeRefusal(ctx context.Context, client *api.Client, refused *api.Respo
 			o.FailingSeals = append(o.FailingSeals, doctor.Reading{Name: s.Name, Text: s.Problem})
 		}
 	}
-}
-
-// parseEarlierOutage reads the error and the warnings of c61b628d and earlier releases, which send no typed facts.
-func parseEarlierOutage(text string, warnings []string) (o health.Outage) {
-	switch {
-	case strings.Contains(text, "Vault is sealed"):
-		o.Reason = health.Sealed
-	case strings.Contains(text, "active cluster node not found"):
-		o.Reason = health.NoActiveNode
-	case strings.Contains(text, "no audit device could record"):
-		o.Reason = health.NotAudited
-	}
-
-	sentences := slices.Concat(warnings, strings.Split(text, ". "))
-	for phrase, kind := range map[string]health.Kind{
-		"disk is full":                  health.DiskFull,
-		"a data file is damaged":        health.DataDamaged,
-		"the leader's data was refused": health.LeaderRefused,
-	} {
-		if i := slices.IndexFunc(sentences, func(s string) bool { return strings.Contains(s, phrase) }); i >= 0 {
-			o.Faults = append(o.Faults, health.Fault{Kind: kind, Message: sentences[i]})
-		}
-	}
-	return o
 }
 
 // FormatReport prints each fix once. Fixes are not wrapped, so that they can be copied.

@@ -10,8 +10,8 @@ import (
 )
 
 // patchContainer applies a user's JSON patch to an agent's container. Patches written for Vault's injector expect the startup
-// script in the container's args field. Patches written for Strongroom's first releases expect the whole command line in the
-// command field. patchContainer tries the args layout first, and then the command layout.
+// script in the container's args field. Other patches in users' manifests expect the whole command line in the command field.
+// patchContainer tries the args layout first, and then the command layout.
 func patchContainer(c object, text string) ([]byte, error) {
 	steps, err := jsonpatch.DecodePatch([]byte(text))
 	if err != nil {

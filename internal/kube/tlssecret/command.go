@@ -135,7 +135,6 @@ func run(ctx context.Context, r Request, kubeconfig string, stdout io.Writer) er
 		return errors.New("cannot determine the namespace: set -namespace")
 	}
 
-	// The chart sets variables, because the image of an earlier release would refuse a flag.
 	r.KeepInKit = os.Getenv("VAULT_K8S_KIT") == "true"
 	r.KitCA = os.Getenv(KitKey)
 

@@ -229,7 +229,7 @@ func ensureAuthorities(ctx context.Context, store Store, r Request, now time.Tim
 		}
 
 		a := &authority{c, keys[i]}
-		if now.Before(c.NotBefore) { // an earlier release created it while the clock was ahead
+		if now.Before(c.NotBefore) { // it was created, without backdating, while the clock was ahead
 			if a, err = a.backdate(r.validFrom()); err != nil {
 				return nil, err
 			}

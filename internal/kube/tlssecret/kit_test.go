@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// releasedCA was created by b1d21557, and releasedKit is its entry in a kit.
+// releasedCA is a CA that users have in their clusters, and releasedKit is its entry in a kit.
 const (
 	releasedCA = `-----BEGIN CERTIFICATE-----
 MIIBkzCCATmgAwIBAgIQJjK0972eat0lpbRYTsp1WTAKBggqhkjOPQQDAjAoMSYw

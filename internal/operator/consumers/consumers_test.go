@@ -216,7 +216,7 @@ func TestRest(t *testing.T) {
 
 // TestDeaf: a server that takes no reports is asked once an hour by each login, the log says so once, and no login is lost.
 func TestDeaf(t *testing.T) {
-	for name, status := range map[string]int{"Vault, without a policy": http.StatusForbidden, "an older Strongroom": http.StatusNotFound, "no such operation": http.StatusMethodNotAllowed} {
+	for name, status := range map[string]int{"Vault, without a policy": http.StatusForbidden, "Vault, with a policy": http.StatusNotFound, "no such operation": http.StatusMethodNotAllowed} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t)

@@ -84,7 +84,7 @@ func (r *syncRun) prepareSync(ctx context.Context) (wait time.Duration, skip boo
 func specChanged(resource Object) bool {
 	status := resource.SyncStatus()
 	synced := status.SyncedGeneration
-	if synced == 0 { // earlier releases did not record it
+	if synced == 0 { // old statuses lack it
 		synced = status.ObservedGeneration
 	}
 	return synced != resource.GetGeneration()

@@ -9,7 +9,7 @@ import (
 
 const (
 	// maxTime is the CPU time of one Render. It is checked before each action, function call and iteration.
-	// Releases allowed 2 seconds of wall time. The rest pays for the memory checks that the first ones lacked.
+	// Existing templates may need 2 seconds. The rest pays for the memory checks.
 	maxTime = 4 * time.Second
 	// maxQuickTime is the CPU time after which a Render waits for its namespace's turn. A tenant's slow templates then share one core.
 	maxQuickTime = 250 * time.Millisecond

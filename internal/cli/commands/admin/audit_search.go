@@ -160,8 +160,7 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 			return nil, cli.Responsef("Interrupted: the search is incomplete")
 		}
 		if strings.Contains(err.Error(), "cursor must be") {
-			return nil, cli.Responsef("The node rejected the cursor: it is incomplete, belongs to another namespace, " +
-				"or the node runs an older release. During an upgrade, set -address to an upgraded node.")
+			return nil, cli.Responsef("The node rejected the cursor: it is incomplete, or belongs to another namespace")
 		}
 		return nil, cli.APIError("Error searching the audit log", err)
 	}
@@ -170,25 +169,15 @@ func readAuditPage(ctx context.Context, client *api.Client, query url.Values) (*
 		return nil, cli.Usagef("The response is wrapped: search without -wrap-ttl or VAULT_WRAP_TTL.")
 	}
 	if secret == nil || secret.Data == nil {
-		return nil, cli.Responsef("No value found at sys/internal/audit/search: check the namespace. " +
-			"An older release searches only from the root namespace.")
+		return nil, cli.Responsef("No value found at sys/internal/audit/search: check the namespace")
 	}
 
 	var page auditResults
 	if err := cli.Decode(secret.Data, &page); err != nil {
 		return nil, cli.APIError("Error decoding the audit records", err)
 	}
-
-	if page.Searched == nil { // an older release omits this field
-		page.Searched = []string{page.Node}
-		if id := query.Get("node_id"); id == "" {
-			message := fmt.Sprintf("Only node %s was searched: it runs an older release, "+
-				"which does not ask the other nodes, and needs paths without their namespace.", page.Node)
-			page.Missing = []nodeNote{{Reason: "unsupported", Message: message}}
-		} else if id != page.Node {
-			return nil, cli.Responsef("Node %s runs an older release, which ignores -node-id. Set -address to node %s.",
-				cli.Printable(page.Node), id)
-		}
+	if page.Searched == nil { // the records must not pass for those of all nodes
+		return nil, cli.Responsef("The response does not say which nodes were searched: check the server's version")
 	}
 	return &page, nil
 }

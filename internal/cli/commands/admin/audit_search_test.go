@@ -23,7 +23,7 @@ func TestAuditSearch(t *testing.T) {
 		"large": `"next":"rejected","records":[{"padding":"` + strings.Repeat("x", maxAuditBytes) + `"}]`,
 		"login": `"next":"2","log_starts":[{"message":"begins at noon"}],"records":[{"response":{"auth":{"display_name":"carol"}}}]`,
 		"none":  `"searched_nodes":[],"missing_nodes":[{}]`,
-		"old":   `"searched_nodes":null,"node_id":"n1"`,
+		"vague": `"searched_nodes":null,"records":[` + record + `]`,
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
@@ -51,12 +51,11 @@ func TestAuditSearch(t *testing.T) {
 		{"-cursor=2", 3, "No records", "n2 is sealed"},
 		{"/kv/", 3, "team/kv/a", ""},
 		{"-cursor=2 secret/pay", 3, "No records", "data/"},
-		{"-cursor=fails", 2, "team/kv/a", "older release"},
+		{"-cursor=fails", 2, "team/kv/a", "rejected the cursor"},
 		{"-cursor=large", 0, "-cursor=rejected", ""},
 		{"-cursor=login", 3, "carol", "begins at noon"},
 		{"-cursor=none", 3, "No node", ""},
-		{"-cursor=old -node-id=n2", 2, "", "-node-id"},
-		{"-cursor=old -node-id=n1", 0, "No records", ""},
+		{"-cursor=vague", 2, "", "which nodes"},
 		{"-operation=write", 1, "", "update"},
 		{"-from=1h -to=2h", 1, "", "earlier"},
 		{"-limit=0", 1, "", "-limit"},

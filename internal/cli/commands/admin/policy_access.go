@@ -76,8 +76,7 @@ func printAccessReport[T any](
 	isEmpty := err == nil && secret == nil // the client library reports most 404s this way
 	switch {
 	case isEmpty || cli.IsStatus(err, http.StatusNotFound):
-		return nil, cli.Responsef("The server has no endpoint %s. Check the namespace. "+
-			"Vault and earlier releases of Strongroom do not have this report", path)
+		return nil, cli.Responsef("The server has no endpoint %s. Check the namespace. Vault does not have this report", path)
 	case cli.IsStatus(err, http.StatusForbidden) && route == "explain-self":
 		return nil, cli.APIError("The server either rejected your token or does not support this report. "+
 			`Check your token with "vault token lookup", and check the -namespace flag`, err)

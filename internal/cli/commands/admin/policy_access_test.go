@@ -38,9 +38,9 @@ token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
 			Stdout:    "Denied: read a\n\nNo rule matches a.\n",
 		},
 		{
-			Name: "a dry run writes nothing to an older server", Args: []string{"policy", "write", "-dry-run", "p", "-"}, Stdin: "rules", Code: cli.ExitAPI,
+			Name: "a dry run writes nothing to Vault", Args: []string{"policy", "write", "-dry-run", "p", "-"}, Stdin: "rules", Code: cli.ExitAPI,
 			Responses: map[string]clitest.Response{"PUT sys/access/dry-run/p": {Status: 404, Body: `{"errors":["unsupported path"]}`}},
-			Stderr:    "The server has no endpoint sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
+			Stderr:    "The server has no endpoint sys/access/dry-run/p. Check the namespace. Vault does not have this report\n",
 			Sent:      []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{

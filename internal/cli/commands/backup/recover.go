@@ -119,8 +119,8 @@ func (o *recoverOptions) run(ctx context.Context, c *cli.Call, client *api.Clien
 	return o.recoverPath(ctx, c, client, source, target)
 }
 
-// checkServer fails unless the server supports recovery. An older server ignores recover_snapshot_id, and would store the request body as
-// the secret. The probe sends the snapshot ID to a path that needs no policy, where only a newer server rejects it.
+// checkServer fails unless the server supports recovery. A server that ignores recover_snapshot_id, such as OpenBao, would store the request
+// body as the secret. The probe sends the snapshot ID to a path that needs no policy, where only a server that knows the ID rejects it.
 func (o *recoverOptions) checkServer(ctx context.Context, c *cli.Call, client *api.Client) error {
 	if c.Options.Curl {
 		return nil
@@ -130,7 +130,7 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *cli.Call, client *a
 	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", query)
 	switch {
 	case err == nil:
-		return cli.Responsef("This server cannot recover from a snapshot. Upgrade every node of the cluster first")
+		return cli.Responsef("This server cannot recover from a snapshot: check that the address is that of a Strongroom cluster")
 	case cli.IsStatus(err, http.StatusBadRequest):
 		return nil
 	}

@@ -23,7 +23,7 @@ func TestRecoverMatchesTheServersErrorPrefix(t *testing.T) {
 }
 
 // A server that ignores recover_snapshot_id would replace the secret with the request's body.
-func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
+func TestRecoverWritesNothingToAServerWithoutRecovery(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
 			t.Errorf("%s %s was sent", r.Method, r.URL)
@@ -38,7 +38,7 @@ func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
 	o := recoverOptions{snapshotID: "id", dryRun: true}
 	c := &cli.Call{Screen: cli.Screen{Options: &cli.Options{Format: "table"}}, Args: []string{"kv/a"}, Flags: new(flag.FlagSet)}
 	c.Stdout = io.Discard
-	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "Upgrade every node of the cluster") {
+	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "cannot recover") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -39,7 +39,7 @@ Secrets that you may not read, deleted versions and skipped values are counted, 
 A KV folder that you may read but not list makes it incomplete: name its secrets with -path. So does empty stdin,
 or a FILE in which nothing was searched.
 
-The reads are audited, but "{program} kv stale" does not count them as use. Earlier server releases do.`,
+The reads are audited, but "{program} kv stale" does not count them as use.`,
 		Setup: func(f *flag.FlagSet) cli.Action {
 			var l kvLeaks
 			f.BoolVar(&l.staged, "staged", false, "Search the files that the next commit would add or change, as they are in Git's index.")

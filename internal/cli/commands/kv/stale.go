@@ -47,7 +47,7 @@ mount, folder or secret. Without PATH, the command checks all KV mounts.
 					return cli.APIError("Error listing stale secrets", err)
 				}
 				if secret == nil {
-					return cli.Responsef("No value found at sys/kv/stale: check the namespace, or upgrade the server")
+					return cli.Responsef("No value found at sys/kv/stale: check the namespace. %s", notInVault)
 				}
 				if secret.WrapInfo != nil {
 					return c.PrintSecret(secret)

@@ -111,9 +111,6 @@ func (k *kvClient) readReports(ctx context.Context, target cli.KVPath) (*usesRep
 	if err := cli.Decode(data, report); err != nil {
 		return nil, cli.APIError(attempt, err)
 	}
-	if _, ok := data["complete"]; !ok {
-		return nil, cli.Responsef("This server does not keep reports of workloads: upgrade it")
-	}
 	if report.Total > len(report.Resources) {
 		return nil, cli.Responsef("%s: %d resources use it, which is more than the server lists", attempt, report.Total)
 	}

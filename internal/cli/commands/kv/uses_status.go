@@ -62,7 +62,7 @@ func (r reportedResource) uses(current currentVersion, now time.Time) []use {
 	}
 
 	if r.Target == "" {
-		message := "unknown: its operator is too old to report workloads"
+		message := "unknown: its operator has reported no target"
 		if !r.isSynced() {
 			message = "unknown: the sync fails with " + r.State
 		}

@@ -115,7 +115,7 @@ func TestContextRemembersLogin(t *testing.T) {
 			}
 
 			l.Expect(0, add+" -force prod")
-			l.WriteFile(loginsPath, before) // as an earlier release leaves it
+			l.WriteFile(loginsPath, before) // as an edit of contexts.json leaves it
 			typing(l, s.root).Expect(0, "login", "remembers no login", tokenPrompt)
 		}
 	})

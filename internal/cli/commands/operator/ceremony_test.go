@@ -23,7 +23,7 @@ func TestCeremonyCommands(t *testing.T) {
 		{Name: "several attempts", Args: []string{"operator", "generate-root", "k"}, Code: 1,
 			Responses: map[string]clitest.Response{"GET sys/generate-root/attempt": clitest.OK(`{"nonce":"","started":true}`)},
 			Stderr:    "Pass the -nonce that -init printed, because several attempts are in progress. If you hold enough keys yourself, use -all-keys.\n"},
-		{Name: "all keys for an earlier release", Args: []string{"operator", "generate-root", "-all-keys"}, Stdin: "a\nb\nc\n", Stdout: "hVsx\n",
+		{Name: "all keys for Vault", Args: []string{"operator", "generate-root", "-all-keys"}, Stdin: "a\nb\nc\n", Stdout: "hVsx\n",
 			Responses: map[string]clitest.Response{"GET sys/generate-root/attempt": idle, "PUT sys/generate-root/attempt": clitest.OK(`{"nonce":"n-1","otp":"HTzh"}`),
 				"PUT sys/generate-root/update": clitest.OK(`{"complete":true,"encoded_token":"IAIJEA"}`)}},
 		{Name: "the policy for a share", Args: []string{"operator", "generate-root", "-output-policy", "-nonce=n-1", "k"},

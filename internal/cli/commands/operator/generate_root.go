@@ -222,7 +222,7 @@ func (g *generateRoot) provideAll(ctx context.Context, c *cli.Call, client *api.
 	}
 
 	otp, nonce := st.OTP, st.Nonce
-	for _, key := range keys { // an earlier release, or Vault, has only started an attempt
+	for _, key := range keys { // Vault ignores the keys, and has only started an attempt
 		if st.Complete {
 			break
 		}

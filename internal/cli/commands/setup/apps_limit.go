@@ -22,7 +22,7 @@ type appsRoleLimits struct {
 	Period         int64    `json:"token_period"`
 }
 
-// limitAppsRole corrects the role apps of an earlier release, which has no maximum TTL.
+// limitAppsRole corrects a role apps that was created before setup gave it a maximum TTL.
 func (s *clusterSetup) limitAppsRole(ctx context.Context) error {
 	var stored struct{ Data appsRoleLimits }
 	found, err := s.read(ctx, appsRolePath, &stored)
@@ -58,7 +58,7 @@ func (s *clusterSetup) limitAppsRole(ctx context.Context) error {
 	return nil
 }
 
-// findAppsEdits names what differs from the role and the policy that earlier releases created.
+// findAppsEdits names what differs from the role and the policy that setup created without a maximum TTL.
 func (s *clusterSetup) findAppsEdits(ctx context.Context) ([]string, error) {
 	var role struct{ Data map[string]any }
 	if _, err := s.read(ctx, appsRolePath, &role); err != nil {

@@ -22,16 +22,12 @@ func (s *clusterSetup) testKitKeys(ctx context.Context) error {
 	}
 
 	passwordProblem, err := s.testPassword(ctx, keys.Password)
-	if isUnknownRoute(err) {
-		s.Warn("The kit's password was not tested. " + upgradeToTest)
-	} else if err != nil {
+	if err != nil {
 		return cli.APIError("Error testing the kit's password", err)
 	}
 
 	sharesProblem, err := s.testShares(ctx, keys.Shares)
-	if isUnknownRoute(err) {
-		s.Warn("The kit's key shares were not tested. " + upgradeToTest)
-	} else if err != nil {
+	if err != nil {
 		return cli.APIError("Error testing the kit's key shares", err)
 	}
 
@@ -43,11 +39,6 @@ func (s *clusterSetup) testKitKeys(ctx context.Context) error {
 		"Edit the kit by hand, and run this command again. Keep old shares for the snapshots from before a rekey.",
 		strings.Join(problems, "\n  * "))
 }
-
-const upgradeToTest = "The server lacks that test, so upgrade it, and run this command again."
-
-// isUnknownRoute reports whether the server, such as c61b628d, lacks the route of a request.
-func isUnknownRoute(err error) bool { return cli.IsStatus(err, http.StatusNotFound) }
 
 func (s *clusterSetup) testPassword(ctx context.Context, password string) (problem string, err error) {
 	if password == "" {

@@ -12,24 +12,26 @@ import (
 func TestCheckKitSaysWhatItDidNotTest(t *testing.T) {
 	const password = "# " + keyshare.PasswordLabel + " secret\n"
 	shares := "# Key shares:\n# " + strings.Repeat("a", 66) + "\n"
-	earlierRelease := clitest.ClientOf(t, map[string]string{"sys/seal-status": `{"t":1,"n":1}`})
+	client := clitest.ClientOf(t, map[string]string{
+		"sys/seal-status":             `{"t":1,"n":1}`,
+		"sys/generate-root/check":     `{"valid":true}`,
+		adminUser + "/check-password": `{"data":{"valid":true}}`,
+	})
 
 	for _, c := range []struct {
 		kit, want string
 		code      int
 	}{
-		{password + shares, "password was not tested", 0},
-		{password + shares, "shares were not tested", 0},
 		{password, "No key shares were tested", 0},
 		{shares, "No password was tested", 0},
 		{"# " + keyshare.PasswordLabel + " " + keyshare.UnknownPassword, "neither", 1},
 	} {
 		var out strings.Builder
-		s := clusterSetup{Call: &cli.Call{}, client: earlierRelease, file: kitFile(c.kit)}
+		s := clusterSetup{Call: &cli.Call{}, client: client, file: kitFile(c.kit)}
 		s.IO = cli.IO{Stdout: &out, Stderr: &out}
 
 		code := cli.Report(s.IO, s.testKitKeys(t.Context()))
-		if code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "work") {
+		if code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%+v: got %d, %s", c, code, &out)
 		}
 	}

@@ -69,8 +69,8 @@ func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string
 	return namespace, nil
 }
 
-// lacksNamespace reports whether an earlier release stored the claim for "namespace: /". Such a claim names the root
-// namespace, but the resource wrote to the namespace of its login.
+// lacksNamespace reports whether the claim is for "namespace: /", and was stored before claims were authorized. Such a claim names
+// the root namespace, but the resource wrote to the namespace of its login.
 func lacksNamespace(object resource) bool {
 	spec, status := object.Managed()
 	isOldRootClaim := status.Claim != nil && !status.Claim.Authorized && status.Claim.Namespace == ""

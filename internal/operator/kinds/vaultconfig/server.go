@@ -108,7 +108,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 				"Send the request once, either manually or from an initialize block in the server's configuration", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the server at %s returned no parameter schema for %s: correct the path, or upgrade the server to the operator's version",
+			"the server at %s returned no parameter schema for %s: correct the path",
 			s.login.Address, s.path)
 	}
 	return schema, nil

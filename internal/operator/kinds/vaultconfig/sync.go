@@ -106,7 +106,7 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 	sameTarget := old != nil && samePath(old, claim) && sameServer(old, claim)
 	_, reachable := s.server.relativePath()
 	if sameTarget && !old.Authorized && !reachable {
-		// An earlier release stored this claim, although the login cannot reach the namespace.
+		// This claim was stored before claims were authorized, and the login cannot reach the namespace.
 		s.status.Claim = nil
 		s.status.Applied = nil
 	}

@@ -103,7 +103,7 @@ func deliveredRotation(
 		return none, nil
 	}
 
-	// Without allowStaticCreds, earlier releases did not record them.
+	// Old statuses have them only with allowStaticCreds.
 	live, err := held.Live(ctx)
 	if err != nil {
 		return none, err

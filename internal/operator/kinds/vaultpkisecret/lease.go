@@ -17,7 +17,7 @@ import (
 // revocationInterval is the longest time between two checks of a certificate with a lease.
 const revocationInterval = time.Minute
 
-// isLeaseKnown is false if an earlier release, which records no leases, has issued the certificate.
+// isLeaseKnown is false for a certificate that was issued before statuses recorded leases.
 func isLeaseKnown(status *v1beta1.VaultPKISecretStatus) bool {
 	return status.LeaseSerialNumber != "" && status.LeaseSerialNumber == status.SerialNumber
 }
@@ -30,8 +30,8 @@ func mayBeLeased(status *v1beta1.VaultPKISecretStatus) bool {
 	return !isLeaseKnown(status) || status.Leased
 }
 
-// upgradeCheckInterval is for an earlier release's certificate. Most have no lease, and that release's tokens usually expire soon
-// after the upgrade. So the checks become rarer, and spread out.
+// upgradeCheckInterval is for a certificate whose lease is not known. Most have none, and the tokens that requested them usually
+// expire soon after the upgrade. So the checks become rarer, and spread out.
 func (k *Kind) upgradeCheckInterval(now time.Time) time.Duration {
 	k.firstCheck.CompareAndSwap(0, now.Unix())
 	interval := min(max(now.Sub(time.Unix(k.firstCheck.Load(), 0))/10, revocationInterval), time.Hour)

@@ -33,7 +33,7 @@ func freezeTTLs(
 		if !recorded {
 			earlier, recorded = vs.Status.StaticRoles[secret.Path]
 		}
-		if !recorded && held.Intact { // earlier releases did not record it
+		if !recorded && held.Intact { // old statuses lack it
 			live, err := held.Live(ctx)
 			if err != nil {
 				return nil, err
