@@ -11,7 +11,7 @@ const history = { state: null, pushState: () => {}, replaceState: () => {} }
 vi.stubGlobal('location', new URL('/ui/', origin))
 vi.stubGlobal('history', history)
 vi.stubGlobal('window', { history, origin, addEventListener: () => {}, removeEventListener: () => {} })
-vi.stubGlobal('sessionStorage', { getItem: () => null, removeItem: () => {} })
+vi.stubGlobal('sessionStorage', { getItem: () => null })
 
 const { router } = await import('./router')
 const { request } = await import('./api/client')
@@ -59,7 +59,7 @@ test.each(routes)('a link to %s refuses a name that a browser would resolve', (r
   }
 })
 
-test('addresses of earlier releases stay as they are', () => {
+test('bookmarked addresses stay as they are', () => {
   const href = '/ui/secrets/team%2Fkv%2F/show/a%20b/100%25?namespace=team'
   const link = { to: '/secrets/$mount/show/$', params: { mount: 'team/kv/', _splat: 'a b/100%' }, search: { namespace: 'team' } } as const
   expect(hrefOf(link)).toBe(href)

@@ -98,7 +98,6 @@ const pages = [
   page('/identity/group/$id', () => import('./pages/identity/One').then((m) => ({ default: m.GroupPage }))),
   page('/factors', () => import('./pages/factors/Factors')),
   page('/account', () => import('./pages/account/Account')),
-  page('/passkeys', () => import('./pages/account/Account')), // its URL in earlier releases
   page('/oidc', () => import('./pages/oidc-provider/OidcProvider')),
   page('/oidc/$kind/create', () => import('./pages/oidc-provider/OidcRecord')),
   page('/oidc/$kind/edit/$name', () => import('./pages/oidc-provider/OidcRecord')),

@@ -814,10 +814,10 @@ export interface components {
             /** @description Requests that clients sent to this node. */
             requests: (number | null)[];
             /**
-             * @description The node's current state. "unsupported" means that the node runs a release that keeps no metrics history.
+             * @description The node's current state.
              * @enum {string}
              */
-            state: "active" | "standby" | "sealed" | "unreachable" | "unsupported";
+            state: "active" | "standby" | "sealed" | "unreachable";
         };
         HistoryReport: {
             /** @description Responses with a 4xx status other than 403, and requests that the client cancelled. */

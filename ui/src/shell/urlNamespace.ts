@@ -1,19 +1,9 @@
 import { namespacePath } from '../api/namespace'
 import { session } from '../api/session'
 
-/** Earlier releases kept the namespace here, and not in the URL. */
-const legacyKey = 'strongroom.namespace'
-
-/** Starts in the namespace of the URL. A tab that is reloaded after an upgrade stays in its namespace. */
+/** Starts in the namespace of the URL. */
 export function enterUrlNamespace() {
-  const url = new URL(location.href)
-  const legacy = sessionStorage.getItem(legacyKey)
-  sessionStorage.removeItem(legacyKey)
-  if (legacy && !url.searchParams.has('namespace') && !url.pathname.startsWith('/ui/vault/')) {
-    url.searchParams.set('namespace', legacy)
-    history.replaceState(history.state, '', url)
-  }
-  session.setNamespace(namespacePath(url.searchParams.get('namespace') ?? ''))
+  session.setNamespace(namespacePath(new URL(location.href).searchParams.get('namespace') ?? ''))
 }
 
 /** Keeps all values as strings. The router's own parser would turn the namespace 1e3 into 1000. */

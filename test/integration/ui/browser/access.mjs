@@ -429,7 +429,7 @@ export async function smallAccess() {
   await api('POST', 'sys/auth/kubernetes', { type: 'kubernetes' })
   await api('POST', 'auth/kubernetes/role/shop', { bound_service_account_names: ['shop', 'shop-worker'], bound_service_account_namespaces: ['prod'], token_policies: ['app'], token_ttl: '30m' })
 
-  for (const [name, path] of [['policies', '/policies'], ['methods', '/auth'], ['role', '/auth/kubernetes/role/edit/shop'], ['entities', '/identity'], ['tokens', '/tokens'], ['factors', '/factors'], ['passkeys', '/passkeys'], ['password-policy', '/policies/passwords/create'], ['jwt-role', '/auth/jwt/role/create'], ['transit', '/secrets/transit%2F/show/orders']]) {
+  for (const [name, path] of [['policies', '/policies'], ['methods', '/auth'], ['role', '/auth/kubernetes/role/edit/shop'], ['entities', '/identity'], ['tokens', '/tokens'], ['factors', '/factors'], ['account', '/account'], ['password-policy', '/policies/passwords/create'], ['jwt-role', '/auth/jwt/role/create'], ['transit', '/secrets/transit%2F/show/orders']]) {
     const page = await enter(keys.root, path, { width: 360, height: 720 })
     await page.getByRole('heading', { level: 1 }).waitFor()
     await both(page, `small-${name}`)

@@ -10,7 +10,7 @@ const pattern = (route) => new RegExp(`^${route.replace(/\/\$$/, '(/.*)?').repla
 const routeOf = (path) => routes.find((route) => route === path) ?? routes.find((route) => pattern(route).test(path))
 
 /** No link leads to these in this cluster. */
-const unlinked = ['/account', '/passkeys']
+const unlinked = ['/account']
 /** These need a loaded snapshot or a bucket, or open from a menu. recover.mjs, backup.mjs and secret-readers.mjs check them. */
 const elsewhere = ['/recover/$mount/list/$', '/recover/$mount/show/$', '/cluster/bucket/$name', '/secrets/$mount/readers/$']
 

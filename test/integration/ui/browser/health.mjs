@@ -137,20 +137,15 @@ export async function fullHour() {
   await until('the lines have the colors of the theme', async () => (await painted(page, 'Leases', '--chart-teal')).length > 50)
 
   await page.getByRole('tab', { name: 'Nodes' }).click()
-  report.nodes.push(...[['vault-3', 'unreachable'], ['vault-4', 'unsupported']].map(([node_id, state]) => ({ ...report.nodes[0], node_id, state, requests: report.nodes[0].lag })))
+  report.nodes.push({ ...report.nodes[0], node_id: 'vault-3', state: 'unreachable', requests: report.nodes[0].lag })
   await page.setViewportSize({ width: 360, height: 2500 })
   await page.getByRole('tab', { name: 'Health' }).click()
   await page.getByText('vault-3 is unreachable.').waitFor()
-  await page.getByText('vault-4 runs an older release').waitFor()
   await until('a tab that was hidden draws again', async () => (await painted(page, 'Leases', '--chart-teal')).length > 50)
   await both(page, 'small-health')
   await page.getByRole('button', { name: '5 min', exact: true }).click()
   await page.getByRole('button', { name: 'Tables' }).click()
   await both(page, 'small-health-tables')
-
-  await page.route('**/v1/sys/metrics/history', (route) => route.fulfill({ status: 404, json: { errors: ['unsupported path'] } }))
-  await page.reload()
-  await page.getByText('The node that responded runs an older release').waitFor()
 }
 
 /** One rule is enough for the charts. A reader of sys/metrics is told which. */

@@ -50,12 +50,6 @@ export const shared = withSampleData(async () => {
   await page.goto(`${nodes[0]}/ui${secret}`)
   await showsValue(page, 'sk_first', 'the value behind a link without a namespace')
 
-  // Earlier releases kept the namespace in the tab's storage. A reload after the upgrade stays there.
-  await page.evaluate(() => { sessionStorage.setItem('strongroom.namespace', 'team-a'); sessionStorage.removeItem('strongroom.home') })
-  await page.reload()
-  await showsValue(page, 'of-team-a', 'the value after an upgrade')
-  await page.goto(`${nodes[0]}/ui/`)
-
   // A link to a namespace that the token cannot enter never shows the secret of the same name in its own.
   const outsider = await enter(await adaToken(), `${secret}?namespace=team-a`)
   await outsider.getByText(/This link is for the namespace team-a|There is no such engine/).waitFor()

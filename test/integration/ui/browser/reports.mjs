@@ -253,8 +253,10 @@ export async function inNamespace() {
   await api('POST', 'tenant/reports/metadata/team/db', { expires_at: '2020-01-31' })
   const openInTenant = async (token, path) => {
     const page = await enter(keys.root)
-    await page.evaluate((t) => Object.assign(sessionStorage, { 'strongroom.namespace': 'tenant', 'strongroom.session': t }), token)
-    await page.goto(new URL('/ui' + path, page.url()).href)
+    await page.evaluate((t) => sessionStorage.setItem('strongroom.session', t), token)
+    const url = new URL('/ui' + path, page.url())
+    url.searchParams.set('namespace', 'tenant')
+    await page.goto(url.href)
     return page
   }
   const root = await openInTenant(keys.root, '/secrets/v1%2F/show/key?tab=access')

@@ -25,7 +25,7 @@ export const onlyThatKey = withMount('2', async () => {
   await askToShare(page)
   await expect(page.getByRole('dialog')).toContainText('without other keys or custom metadata. It stays valid even if you change or delete the secret.')
 
-  // An earlier release ignores only_key.
+  // A response with the whole secret must not become a link.
   const withKey = (url) => url.searchParams.has('only_key')
   await page.route(withKey, (route) => route.continue({ url: route.request().url().replace('only_key', 'ignored') }), { times: 1 })
   await button(page, 'Create link').click()
@@ -84,7 +84,7 @@ export async function recipient() {
     await signedIn.goto(link)
     await tryToOpen(signedIn, 'This link no longer works')
 
-    // Earlier releases wrapped a plain read, and their links named no namespace.
+    // A link also works if it wraps a plain read, and names no namespace.
     const wrap = async () => {
       const response = await fetch(`${nodes[0]}/v1/shares/rows/data/app`, { headers: { 'X-Vault-Token': keys.root, 'X-Vault-Wrap-TTL': '60' } })
       return (await response.json()).wrap_info.token

@@ -101,13 +101,6 @@ const query = (f: Filter) => ({
   errors_only: f.errors || undefined,
 })
 
-// During an upgrade, the response can come from a node that does not ask the others.
-const olderRelease = (node_id: string): Page['missing_nodes'][number] => ({
-  node_id,
-  reason: 'unsupported',
-  message: `Only node ${node_id} was searched: it runs an older release, which does not ask the other nodes.`,
-})
-
 interface SearchOptions {
   signal: AbortSignal
   namespace?: string
@@ -136,9 +129,9 @@ export async function search(f: Filter, cursor: string, { signal, namespace, lim
     all.device = data.device
     all.node_id = data.node_id
     all.records.push(...(data.records as AuditRecord[])) // the document says nothing of them: they are lines of a file
-    all.searched_nodes = data.searched_nodes ?? [data.node_id]
-    all.missing_nodes = data.missing_nodes ?? [olderRelease(data.node_id)]
-    all.log_starts.push(...(data.log_starts ?? []))
+    all.searched_nodes = data.searched_nodes
+    all.missing_nodes = data.missing_nodes
+    all.log_starts.push(...data.log_starts)
     all.next = data.next
     all.scanned_bytes += data.scanned_bytes
     all.skipped_lines += data.skipped_lines

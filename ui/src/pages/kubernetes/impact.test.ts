@@ -45,7 +45,7 @@ test.each([
   ['a failover', [{ ...report(), complete: false }], one, 'took over'],
   ['too many resources', [{ ...report(resource()), total: 2 }], one, 'more resources'],
   ['copies', [report(resource({ incomplete: 'copies' }))], one, 'all workloads'],
-  ['an earlier operator', [report(resource({ target: undefined, workloads: undefined }))], one, 'all workloads'],
+  ['no target', [report(resource({ target: undefined, workloads: undefined }))], one, 'all workloads'],
 ])('admits a gap: %s', (_, reports, count, want) => {
   expect(summarize(reports, count).gaps).toEqual([expect.stringContaining(want)])
 })

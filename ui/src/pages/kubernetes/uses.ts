@@ -46,7 +46,7 @@ function describeResource(resource: Consumer, current: CurrentVersion, now: numb
   if (kind === 'VaultPushSecret') return [{ ref: `${kind}/${name}`, status: 'current', message: 'writes this secret' }]
 
   if (!target) {
-    const reason = isSynced(resource) ? 'its operator is too old to report workloads' : `the sync fails with ${state}`
+    const reason = isSynced(resource) ? 'its operator has reported no target' : `the sync fails with ${state}`
     return [{ ref: `${kind}/${name}`, ...unknown(reason) }]
   }
 

@@ -160,7 +160,7 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
             onSubmit={async (guard) => {
               const form = edits.of(schema, had)
               const grouping = kind === 'rate-limit' && groupBy !== quota?.group_by && { group_by: groupBy }
-              // Earlier releases reset inheritable if a write omits it.
+              // A write that narrows the path resets inheritable if it omits it, although the form shows it as set.
               const body = { ...(quota ? { inheritable: quota.inheritable, ...form.changes() } : form.all(texts[kind].fields)), ...grouping }
               await guard.save({ kind: texts[kind].one, under: `sys/quotas/${kind}/`, name, isNew: !quota }, (checked) =>
                 write(`sys/quotas/${kind}/${name}`, body, checked),

@@ -150,9 +150,9 @@ export async function wrapSecret(kv: Kv, path: string, version: number, wrapSeco
   const answer = await request<Envelope<unknown>>('GET', at.data(kv, path), { wrapSeconds, query: { ...query, only_key: key } })
   if (!answer.wrap_info) throw new Error('The server did not wrap the response.')
 
-  // During an upgrade, an older node wraps the whole secret. That token is never shown.
+  // A token that may contain the whole secret is never shown.
   if (key !== undefined && !answer.wrap_info.single_key) {
-    throw new Error('This server cannot share a single key, so nothing was shared. Try again after every node is upgraded.')
+    throw new Error('This server cannot share a single key, so nothing was shared.')
   }
   return answer.wrap_info
 }

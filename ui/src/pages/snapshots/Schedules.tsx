@@ -61,8 +61,7 @@ const isSet = (time: string) => !!time && !time.startsWith('0001')
 function Health({ status }: { status?: Status }) {
   if (status?.paused) return <Badge kind="warn">paused</Badge>
   if (status?.consecutive_errors) return <Badge kind="bad">failed</Badge>
-  // During an upgrade, the active node may not report `overdue` yet.
-  if (status?.overdue === undefined) return <Badge>status unknown</Badge>
+  if (!status) return <Badge>status unknown</Badge>
   if (status.overdue) return <Badge kind="bad">overdue</Badge>
   if (status.last_snapshot_error) return <Badge kind="warn">needs attention</Badge>
   return isSet(status.last_snapshot_end) ? <Badge kind="good">on schedule</Badge> : <Badge>no snapshot yet</Badge>

@@ -1,7 +1,7 @@
 import { queryOptions, useQuery } from '@tanstack/react-query'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { read } from '../../api/client'
-import { ApiError, explain, isMissing, type Outage } from '../../api/errors'
+import { ApiError, explain, type Outage } from '../../api/errors'
 import type { DoctorCheck, DoctorReport } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Badge, counted, Loading } from '../../kit'
@@ -36,7 +36,7 @@ const doctor = queryOptions({
       return (await read('sys/doctor', { signal, query })).data
     } catch (e) {
       if (e instanceof ApiError && e.outage) return { status: 'critical', summary: describeOutage(e.outage), checked_at: '', checks: [] }
-      const cause = signal.aborted ? 'The server did not respond in time.' : isMissing(e) ? 'The node runs an older release.' : explain(e).what
+      const cause = signal.aborted ? 'The server did not respond in time.' : explain(e).what
       return { status: 'unknown', summary: `The cluster could not be checked. ${cause}`, checked_at: '', checks: [] }
     }
   },

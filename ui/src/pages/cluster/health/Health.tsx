@@ -3,9 +3,8 @@ import './health.css'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { read } from '../../../api/client'
-import { isMissing } from '../../../api/errors'
 import type { HistoryReport } from '../../../api/generated'
-import { Note, Segments } from '../../../kit'
+import { Segments } from '../../../kit'
 import { Loaded } from '../../../kit/parts'
 import { useLinkedTab } from '../../../kit/useLinkedTab'
 import { PanelCard } from './PanelCard'
@@ -26,14 +25,9 @@ export default function Health() {
     refetchInterval: 10_000,
     queryFn: async ({ signal }) => (await read('sys/metrics/history', { signal })).data,
   })
-  // During an upgrade, any poll may reach a node that lacks the route.
-  const tooOld = isMissing(history.error)
   return (
     <div className="stack health">
-      {tooOld && (
-        <Note kind="warn">The node that responded runs an older release, which keeps no metrics history. Upgrade all nodes to keep the charts current.</Note>
-      )}
-      {tooOld ? history.data && <Dashboard history={history.data} /> : <Loaded of={history}>{(data) => <Dashboard history={data} />}</Loaded>}
+      <Loaded of={history}>{(data) => <Dashboard history={data} />}</Loaded>
     </div>
   )
 }

@@ -9,11 +9,6 @@ const states: Record<State, { label: string; kind?: 'good' | 'warn' | 'bad'; pro
   standby: { label: 'standby' },
   sealed: { label: 'sealed', kind: 'warn', problem: 'is sealed and serves no requests. Unseal it.' },
   unreachable: { label: 'unreachable', kind: 'bad', problem: 'is unreachable. Its lag is counted from the last Raft index that it reported.' },
-  unsupported: {
-    label: 'older release',
-    kind: 'warn',
-    problem: 'runs an older release, which keeps no metrics history. Upgrade the node to see its requests here.',
-  },
 }
 
 export function NodeStates({ nodes }: { nodes: HistoryNodeReport[] }) {
