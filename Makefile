@@ -232,7 +232,7 @@ WITH_VAULT  = vault="$(or $(abspath $(VAULT)),$$(go run ./test/compat/compare/in
 	COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"
 
 compare-scenarios:
-	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 60m -run '^Test(Compare|RecordReleases)$$/$(if $(RUN),^($(RUN))$$)'
+	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 60m -run '^Test(Compare|RecordRelease)$$/$(if $(RUN),^($(RUN))$$)'
 
 compare-capabilities:
 	@$(WITH_VAULT) go test -C test/compat/compare -tags $(ALL_TAGS) -timeout 30m -run '^TestCapabilities$$'

@@ -11,8 +11,10 @@ const needsKubernetes = "needs a Kubernetes API server"
 // cannotSucceed has the commands whose steps all fail here, with the reason.
 var cannotSucceed = map[string]string{
 	"strongroom injector":             needsKubernetes,
+	"strongroom kubectl adopt":        needsKubernetes,
 	"strongroom kubectl diff":         needsKubernetes,
 	"strongroom kubectl explain":      needsKubernetes,
+	"strongroom kubectl release":      needsKubernetes,
 	"strongroom kubectl sync":         needsKubernetes,
 	"strongroom tls":                  needsKubernetes,
 	"strongroom tls ensure":           needsKubernetes,
@@ -40,14 +42,14 @@ func TestEveryCommandHasSteps(t *testing.T) {
 		}
 	}
 
-	for command, releases := range commands {
+	for command, flags := range commands {
 		switch {
 		case !hasStep[command]:
 			t.Errorf("%s has no step: add one to scenarios", command)
 		case cannotSucceed[command] != "":
 		case !succeeds[command]:
 			t.Errorf("%s has no step that succeeds: add one, or give the reason in cannotSucceed", command)
-		case hasFormatFlag(releases) && !asksForJSON[command]:
+		case hasFormatFlag(flags) && !asksForJSON[command]:
 			t.Errorf("%s has no step that succeeds with -format=json: add one", command)
 		}
 	}
@@ -59,13 +61,8 @@ func TestEveryCommandHasSteps(t *testing.T) {
 	}
 }
 
-func hasFormatFlag(releases map[string][]string) bool {
-	for _, flags := range releases {
-		if slices.ContainsFunc(flags, func(flag string) bool { return flagName(flag) == "-format" }) {
-			return true
-		}
-	}
-	return false
+func hasFormatFlag(flags []string) bool {
+	return slices.ContainsFunc(flags, func(flag string) bool { return flagName(flag) == "-format" })
 }
 
 // commandOf returns the longest name of a released command in the step, or "".

@@ -6,15 +6,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // Values for flags that do not take any string. Those of specialValues are tried only if a flag takes none of commonValues.
 var (
 	commonValues  = []string{"2", "2s", "key=value"}
 	specialValues = []string{
-		"true", "json", "info", "clock", "tls12", "auto-auth", "exclude-raw", "allow-default-globals", "127.0.0.1", "127.0.0.1:0",
+		"true", "json", "info", "clock", "tls12", "auto-auth", "exclude-raw", "allow-default-globals", "compose", "127.0.0.1", "127.0.0.1:0",
 		"a:1=b:2", "a/b", "/path", "http://127.0.0.1:0", "2026-03-01T14:30:00Z", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
 	}
 )
@@ -24,7 +22,7 @@ var (
 	shortForm  = regexp.MustCompile(`short\s+form\s+is\s+(-\w+)`)
 )
 
-// A discovery finds the commands and flags of one release.
+// A discovery finds the commands and flags of the release.
 type discovery struct {
 	*sandbox
 	recorded recording // what -record found before
@@ -37,45 +35,43 @@ func recordFlags(t *testing.T) {
 	var mu sync.Mutex
 	released := recording{}
 
-	for _, release := range former.Releases() {
-		t.Run(release, func(t *testing.T) {
-			d := &discovery{sandbox: releasedSandbox(t, release), recorded: loadRecording(t, "flags")}
-			d.names = d.flagNames(t, plainCommand)
-			d.shared = d.acceptedFlags(t, plainCommand, d.names)
-			d.found = func(command string, facts []string) {
-				mu.Lock()
-				defer mu.Unlock()
-				released.add(command, release, facts...)
-			}
-
-			d.visit(t, "strongroom")
-			d.visit(t, "strongroom-operator")
-		})
+	d := &discovery{sandbox: releasedSandbox(t), recorded: loadRecording(t, "flags")}
+	d.names = d.flagNames(t, plainCommand)
+	d.shared = d.acceptedFlags(t, plainCommand, d.names)
+	d.found = func(command string, facts []string) {
+		mu.Lock()
+		defer mu.Unlock()
+		released[command] = facts
 	}
 
-	if len(released[plainCommand]) != len(former.Releases()) {
+	t.Run("record", func(t *testing.T) { // waits for the parallel visits
+		d.visit(t, "strongroom")
+		d.visit(t, "strongroom-operator")
+	})
+
+	if released[plainCommand] == nil {
 		t.Fatal("-record needs all of TestFlags: select no subtest")
 	}
 	released.save(t, "flags")
 }
 
 // flagNames returns the flags that a command may have, or nil if it completes none.
-// Only the first releases complete hidden flags and aliases, so it adds those from the help and the recording.
+// Completion omits hidden flags and aliases, so it adds those from the help and the recording.
 func (d *discovery) flagNames(t *testing.T, command string) []string {
 	names := d.complete(t, command+" -")
 	if len(names) == 0 {
 		return nil
 	}
 
-	names = slices.Concat(names, d.names, allMatches(shortForm, d.run(t, command, "-h").output()))
-	for _, facts := range d.recorded[command] {
-		for _, fact := range facts {
-			if strings.HasPrefix(fact, "-") {
-				names = append(names, flagName(fact))
-			}
-		}
-	}
+	names = slices.Concat(names, d.names, d.recordedNames(command), allMatches(shortForm, d.run(t, command, "-h").output()))
 	return slices.DeleteFunc(names, func(name string) bool { return name == "-help" })
+}
+
+func (d *discovery) recordedNames(command string) (names []string) {
+	for _, flag := range flagsIn(d.recorded[command]) {
+		names = append(names, flagName(flag))
+	}
+	return names
 }
 
 // complete returns the shell completions of a line.
@@ -90,7 +86,7 @@ func (d *discovery) visit(t *testing.T, command string) {
 	names := d.flagNames(t, command)
 	if len(names) == 0 { // a group, or a command with its own parser
 		help := d.run(t, command, "-h").output()
-		names = append(allMatches(listedFlag, help), d.names...)
+		names = slices.Concat(allMatches(listedFlag, help), d.names, d.recordedNames(command))
 
 		for _, name := range d.subcommands(t, command, help) {
 			t.Run(name, func(t *testing.T) {

@@ -1,14 +1,11 @@
 package cli
 
 import (
-	"maps"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // A flag is recorded as "-name" if it takes no value, and otherwise as "-name=VALUE" for each kind of value that it takes.
@@ -43,45 +40,35 @@ func TestFlags(t *testing.T) {
 }
 
 func checkFlags(t *testing.T, s *sandbox, released recording, command string) {
-	releasesOf := map[string][]string{}
-	for _, release := range former.Releases() {
-		facts := released[command][release]
-		if slices.Contains(facts, sharedFlags) {
-			facts = slices.Concat(facts, released[plainCommand][release])
-		}
-		for _, fact := range facts {
-			if strings.HasPrefix(fact, "-") {
-				releasesOf[fact] = append(releasesOf[fact], release)
-			}
-		}
+	facts := released[command]
+	flags := flagsIn(facts)
+	if slices.Contains(facts, sharedFlags) {
+		flags = append(flags, flagsIn(released[plainCommand])...)
 	}
-	flags := slices.Sorted(maps.Keys(releasesOf))
 
 	parsed := s.parse(t, command, flags...)
 	if !parsed.reachedUnknownFlag() {
 		if bare := s.parse(t, command); !bare.reachedUnknownFlag() {
-			t.Fatalf("%s had the command %q:\n%s", slices.Sorted(maps.Keys(released[command])), command, bare.output())
+			t.Fatalf("the release had the command %q:\n%s", command, bare.output())
 		}
 		for _, flag := range flags {
 			if !s.parse(t, command, flag).reachedUnknownFlag() {
-				t.Errorf("%s accepted %s %s", releasesOf[flag], command, flag)
+				t.Errorf("the release accepted %s %s", command, flag)
 			}
 		}
 		t.Fatalf("%s rejects its released flags:\n%s", command, parsed.output())
 	}
 
-	for release, facts := range released[command] {
-		if !slices.Contains(facts, parsed.exitFact()) {
-			t.Errorf("%s %s exits with %d, unlike in %s", command, unknownFlag, parsed.code, release)
-		}
+	if !slices.Contains(facts, parsed.exitFact()) {
+		t.Errorf("%s %s exits with %d, unlike in the release", command, unknownFlag, parsed.code)
 	}
+	if refused := s.refusedFlag(t, command, flags); refused != "" {
+		t.Errorf("the release accepted %s %s, which is now refused", command, refused)
+	}
+}
 
-	refused := s.refusedFlag(t, command, flags)
-	for _, flag := range flags {
-		if flagName(flag) == refused {
-			t.Errorf("%s accepted %s %s, which is now refused", releasesOf[flag], command, flag)
-		}
-	}
+func flagsIn(facts []string) []string {
+	return slices.DeleteFunc(slices.Clone(facts), func(fact string) bool { return !strings.HasPrefix(fact, "-") })
 }
 
 // parse passes flags to a command. An unknown flag follows them, so that the command does not run.

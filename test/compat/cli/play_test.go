@@ -36,8 +36,7 @@ func (s *sandbox) play(t *testing.T, steps []step, observe func(step, result)) {
 			address = s.startServer(t, servers)
 
 		case isPreparation:
-			r := s.run(t, command)
-			if r.code != 0 && !s.isRelease { // a release may lack the feature
+			if r := s.run(t, command); r.code != 0 {
 				t.Fatalf("%s\n%s\n%s", step.line, r.exitFact(), r.stderr)
 			}
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/former"
 	"github.com/strongroom/strongroom/test/helpers/jsonshape"
 )
 
@@ -34,31 +33,14 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-func checkStep(t *testing.T, s step, r result, released map[string][]string) {
-	releases := former.Releases()
-	if latest := releases[len(releases)-1]; released[latest] == nil {
-		t.Errorf("%s is not recorded for %s: run this test with -record -v", s.line, latest)
+func checkStep(t *testing.T, s step, r result, released []string) {
+	if released == nil {
+		t.Errorf("%s is not recorded: run this test with -record", s.line)
 		return
 	}
 
-	facts := r.facts(s.maps)
-	stale := slices.Clone(s.corrections)
-	var broken []string
-	for _, release := range releases {
-		for _, fact := range jsonshape.Lost(released[release], facts) {
-			lost := promise{release, fact}
-			stale = slices.DeleteFunc(stale, func(p promise) bool { return p == lost })
-			if !slices.ContainsFunc(s.corrections, lost.isPartOf) {
-				broken = append(broken, release+" had "+fact)
-			}
-		}
-	}
-
-	if len(broken) > 0 {
-		t.Errorf("%s\n%s\ntoday has %s\n%s", s.line, strings.Join(broken, "\n"), r.exitFact(), r.output())
-	}
-	for _, p := range stale {
-		t.Errorf("%s does not differ from %s in %q: delete the correction", s.line, p.release, p.fact)
+	if lost := jsonshape.Lost(released, r.facts(s.maps)); len(lost) > 0 {
+		t.Errorf("%s\nthe release had\n%s\ntoday has %s\n%s", s.line, strings.Join(lost, "\n"), r.exitFact(), r.output())
 	}
 }
 
@@ -85,28 +67,13 @@ func (r result) facts(maps []string) []string {
 }
 
 func recordScenario(t *testing.T, name string, steps []step) {
-	commands := loadRecording(t, "flags")
 	released := recording{}
-	for _, release := range former.Releases() {
-		hasCommand := func(s step) bool {
-			command := commandOf(s, commands)
-			return command == "" || commands[command][release] != nil
+	releasedSandbox(t).play(t, steps, func(s step, r result) {
+		hasFailed := r.code != 0
+		if hasFailed != s.expectsFailure() || undefinedFlag.MatchString(r.output()) {
+			t.Errorf("the release does not run %s as written: %s\n%s", s.line, r.exitFact(), r.stderr)
 		}
-		if !slices.ContainsFunc(steps, func(s step) bool { return !s.isDirective() && hasCommand(s) }) {
-			continue // its server may not even start with this scenario's settings
-		}
-
-		releasedSandbox(t, release).play(t, steps, func(s step, r result) {
-			lacksFlag := undefinedFlag.MatchString(r.output())
-			lacksFeature := r.code != 0 && !s.expectsFailure()
-			switch {
-			case !hasCommand(s):
-			case lacksFlag, lacksFeature:
-				t.Logf("%s cannot run %s: %s\n%s", release, s.line, r.exitFact(), r.stderr)
-			default:
-				released.add(s.line, release, r.facts(s.maps)...)
-			}
-		})
-	}
+		released[s.line] = r.facts(s.maps)
+	})
 	released.save(t, name)
 }

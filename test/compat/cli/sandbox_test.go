@@ -24,7 +24,6 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 type sandbox struct {
 	home, bin string
 	env       []string
-	isRelease bool
 }
 
 func currentSandbox(t *testing.T) *sandbox {
@@ -33,10 +32,8 @@ func currentSandbox(t *testing.T) *sandbox {
 	return newSandbox(t, filepath.Join(dir, "strongroom"), filepath.Join(dir, "strongroom-operator"))
 }
 
-func releasedSandbox(t *testing.T, release string) *sandbox {
-	s := newSandbox(t, former.Release(t, release), former.Operator(t, release))
-	s.isRelease = true
-	return s
+func releasedSandbox(t *testing.T) *sandbox {
+	return newSandbox(t, former.Release(t, former.Commit), former.Operator(t, former.Commit))
 }
 
 const kubeconfig = `current-context: test

@@ -3,32 +3,17 @@ package cli
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
 
 type step struct {
-	line        string
-	maps        []string
-	corrections []promise
-}
-
-// A promise is one fact that a release's output had.
-type promise struct{ release, fact string }
-
-// isPartOf reports whether p is other, or is about a field of other's object.
-func (p promise) isPartOf(other promise) bool {
-	if p.release != other.release {
-		return false
-	}
-	return p.fact == other.fact || strings.HasPrefix(p.fact, strings.TrimSuffix(other.fact, ": object")+".")
+	line string
+	maps []string
 }
 
 func (s step) isDirective() bool    { return strings.HasPrefix(s.line, "@") }
 func (s step) expectsFailure() bool { return strings.HasPrefix(s.line, "! ") }
-
-var correction = regexp.MustCompile(`^# corrects (\S+) "(.+?: \w+)" \w.+`)
 
 func loadScenarios(t *testing.T) map[string][]step {
 	files, err := filepath.Glob("scenarios/*.txt")
@@ -51,15 +36,6 @@ func loadSteps(t *testing.T, file string) (steps []step) {
 		switch {
 		case strings.HasPrefix(line, "# maps "):
 			steps[last].maps = strings.Fields(line)[2:]
-
-		case strings.HasPrefix(line, "# corrects "):
-			match := correction.FindStringSubmatch(line)
-			if match == nil {
-				t.Fatalf("%s: %q needs releases, a quoted fact and a reason", file, line)
-			}
-			for release := range strings.SplitSeq(match[1], ",") {
-				steps[last].corrections = append(steps[last].corrections, promise{release, match[2]})
-			}
 
 		case line == "", strings.HasPrefix(line, "#"):
 

@@ -14,14 +14,13 @@ import (
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
-// TestRecorded checks Strongroom against the recorded responses of Vault and of our releases. It needs none of their binaries.
+// TestRecorded checks Strongroom against the recorded responses of Vault and of our previous release. It needs none of their binaries.
 func TestRecorded(t *testing.T) {
 	ours := ourBinary(t)
 	for _, s := range loadScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			expected, promises, results := readExpected(t, s), readRecording[promise](t, releasesDir, s), s.play(t, ours, ours)
-			requireLatestRelease(t, s, promises)
+			expected, promises, results := readExpected(t, s), readRecording[promise](t, releaseDir, s), s.play(t, ours, ours)
 			judge(t, s, "", expected, results)
 			judge(t, s, "", promises, results)
 			for _, a := range s.accepted {

@@ -15,9 +15,9 @@ import (
 
 // A difference is one place in which our result misses its expectation.
 type difference struct {
-	path      string
-	got, want any
-	release   string // the release that returned want, or "" for Vault
+	path        string
+	got, want   any
+	fromRelease bool // our previous release returned want, and not Vault
 }
 
 // absent stands for a key that an object lacks.
@@ -26,7 +26,11 @@ type absent struct{}
 func (absent) MarshalJSON() ([]byte, error) { return []byte(`"(absent)"`), nil }
 
 func (d difference) String() string {
-	return fmt.Sprintf("%s: ours %.200s, %s %.200s", d.path, encodeJSON(d.got), cmp.Or(d.release, "Vault"), encodeJSON(d.want))
+	source := "Vault"
+	if d.fromRelease {
+		source = "the release"
+	}
+	return fmt.Sprintf("%s: ours %.200s, %s %.200s", d.path, encodeJSON(d.got), source, encodeJSON(d.want))
 }
 
 // differences compares a result with its expectation. Wording does not count, nor do most keys that only we have.

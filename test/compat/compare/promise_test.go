@@ -8,18 +8,13 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strings"
-
-	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
-// releases are the commits whose responses every later version must keep.
-var releases = former.Releases()
-
-// A promise is what the releases returned for one step. A release in which the step failed promises nothing.
+// A promise is what the previous release returned for one step. A step that failed promises nothing.
 type promise struct {
-	Step   string         `json:"step"`
-	Shapes map[string]any `json:"shapes,omitempty"` // the key lists the releases that returned this shape
+	Step      string `json:"step"`
+	Succeeded bool   `json:"ok,omitempty"`
+	Shape     any    `json:"shape,omitempty"`
 }
 
 // lastRead appears in KV metadata only after a background job has run, so no response promises it.
@@ -103,37 +98,27 @@ func missingFrom(path string, want, got any) []difference {
 	return found
 }
 
-// newPromise collects the results of one step, which are in the order of releases.
-func newPromise(s step, results []result) promise {
-	p := promise{Step: stepLabel(s.text), Shapes: map[string]any{}}
-	for i, r := range results {
-		if !r.succeeded {
-			continue
-		}
-		names := releases[i]
-		for earlier, shape := range p.Shapes {
-			if reflect.DeepEqual(shape, r.shape) {
-				names = earlier + " " + names
-				delete(p.Shapes, earlier)
-			}
-		}
-		p.Shapes[names] = r.shape
+func newPromise(s step, r result) promise {
+	p := promise{Step: stepLabel(s.text), Succeeded: r.succeeded}
+	if r.succeeded {
+		p.Shape = r.shape
 	}
 	return p
 }
 
 // differences lists where a result breaks the promise.
 func (p promise) differences(got result) []difference {
-	var found []difference
-	for _, names := range slices.Sorted(maps.Keys(p.Shapes)) {
-		broken := []difference{{path: fmt.Sprint("status=", got.status), got: got.messages, want: "success"}}
-		if got.succeeded {
-			broken = missingFrom("", p.Shapes[names], got.shape)
-		}
-		for _, d := range broken {
-			d.path, d.release = cmp.Or(d.path, "body"), names[strings.LastIndex(names, " ")+1:]
-			found = append(found, d)
-		}
+	if !p.Succeeded {
+		return nil
+	}
+	if !got.succeeded {
+		return []difference{{path: fmt.Sprint("status=", got.status), got: got.messages, want: "success", fromRelease: true}}
+	}
+
+	found := missingFrom("", p.Shape, got.shape)
+	for i := range found {
+		found[i].path = cmp.Or(found[i].path, "body")
+		found[i].fromRelease = true
 	}
 	return found
 }

@@ -9,8 +9,9 @@ import (
 	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // stepLabel identifies a step in a recording, so that a changed scenario is noticed.
@@ -26,8 +27,8 @@ func (p promise) label() string     { return p.Step }
 
 // The directories of the recordings.
 const (
-	vaultDir    = "expected/"
-	releasesDir = "released/"
+	vaultDir   = "expected/"
+	releaseDir = "released/" + former.Commit + "/"
 )
 
 // envelope has the usual values of the fields that almost every response has.
@@ -57,6 +58,10 @@ func writeRecording[R record](t *testing.T, dir string, s *scenario, records []R
 	for _, r := range records {
 		lines = append(append(lines, encodeJSON(r)...), '\n')
 	}
+
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(dir+s.name+".jsonl", lines, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -79,20 +84,6 @@ func readRecording[R record](t *testing.T, dir string, s *scenario) []R {
 		t.Fatalf("%s is missing or out of date (%v): run make compare RECORD=1 RUN=%s", file, err, s.name)
 	}
 	return records
-}
-
-// requireLatestRelease fails the test if a release was added after the scenario was recorded. All releases are
-// recorded together, but an earlier one may lack the scenario's feature, and so promise nothing.
-func requireLatestRelease(t *testing.T, s *scenario, promises []promise) {
-	latest := releases[len(releases)-1]
-	for _, p := range promises {
-		for names := range p.Shapes {
-			if strings.HasSuffix(names, latest) {
-				return
-			}
-		}
-	}
-	t.Errorf("release %s has no recorded response: run make compare RECORD=1 RUN=%s, or add a step that succeeds in it", latest, s.name)
 }
 
 func readExpected(t *testing.T, s *scenario) []expectation {

@@ -130,16 +130,14 @@ func TestBrokenPromisesAreFound(t *testing.T) {
 			}
 			return result{status: 200, succeeded: true, shape: (&variables{}).shapeOf(must(decodeJSON([]byte(body)))(t))}
 		}
-		broken := newPromise(step{}, []result{response(c.released)}).differences(response(c.ours))
+		broken := newPromise(step{}, response(c.released)).differences(response(c.ours))
 		if got := strings.Join(mapSlice(broken, func(d difference) string { return d.path }), " "); got != c.want {
 			t.Errorf("%s: differences at %q, want %q", c.name, got, c.want)
 		}
 	}
-	s := must(parseScenario("x", "GET a\n# differs a: A reason.\n# corrects "+releases[0]+" b: A reason."))(t)
-	if s.accepted[1].covers("", difference{path: "b", release: releases[1]}) {
-		t.Error("a correction of one release excuses a break of the next")
-	}
-	if s.accepted[0].covers("", difference{path: "a", release: releases[0]}) || s.accepted[1].covers("", difference{path: "b"}) {
-		t.Error("a difference from Vault and a correction of a release excuse each other")
+
+	s := must(parseScenario("x", "GET a\n# differs a: A reason."))(t)
+	if s.accepted[0].covers("", difference{path: "a", fromRelease: true}) {
+		t.Error("a difference from Vault excuses a broken promise")
 	}
 }

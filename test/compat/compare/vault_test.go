@@ -50,22 +50,22 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestRecordReleases rewrites the promises. The first run builds each release from the git history.
-func TestRecordReleases(t *testing.T) {
+// TestRecordRelease rewrites the promises. The first run builds the release from the git history.
+func TestRecordRelease(t *testing.T) {
 	if os.Getenv("COMPARE_RECORD") == "" {
 		t.Skip("make compare RECORD=1 runs it")
 	}
 
-	binaries := mapSlice(releases, func(commit string) string { return former.Release(t, commit) })
+	binary := former.Release(t, former.Commit)
 	for _, s := range loadScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			runs := mapSlice(binaries, func(binary string) []result { return s.play(t, binary, binary) })
+			results := s.play(t, binary, binary)
 			var promises []promise
 			for i, step := range s.compared() {
-				promises = append(promises, newPromise(step, mapSlice(runs, func(run []result) result { return run[i] })))
+				promises = append(promises, newPromise(step, results[i]))
 			}
-			writeRecording(t, releasesDir, s, promises)
+			writeRecording(t, releaseDir, s, promises)
 		})
 	}
 }

@@ -142,4 +142,7 @@ func (r *run) describeBackups(files map[string][]byte) {
 			}
 		}
 	}
+
+	// The release writes this field only for a downgrade, and reads receipts without it.
+	r.facts = slices.DeleteFunc(r.facts, func(fact string) bool { return fact == "receipt $.revision: string" })
 }

@@ -85,7 +85,7 @@ func (r *run) describeJSON(subject string, text []byte, constants ...string) {
 		r.Fatalf("%s is not JSON: %v\n%s", subject, err, text)
 	}
 
-	for _, line := range jsonshape.Of(document, "$.terms") { // a receipt has a key for each Raft term
+	for _, line := range jsonshape.Of(document) {
 		r.fact("%s %s", subject, line)
 	}
 	r.describeValues(subject+" $", "", document, constants)

@@ -20,7 +20,7 @@ type run struct {
 	dir    string // for the files; $DIR in configurations
 
 	facts    []string
-	expected []string // the latest release's facts, to wait for; nil while recording
+	expected []string // the release's facts, to wait for; nil while recording
 
 	cluster *cluster.Cluster
 	node    *cluster.Node

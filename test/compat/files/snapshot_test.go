@@ -38,7 +38,7 @@ func (r *run) describeSnapshot(content []byte) {
 		names = append(names, header.Name)
 		r.fact("member %s has mode %v", header.Name, header.FileInfo().Mode())
 	}
-	r.fact("the members are %v", names) // releases refuse a snapshot with any other
+	r.fact("the members are %v", names) // the release refuses a snapshot with any other
 
 	for name, member := range members {
 		line := fmt.Appendf(nil, "%x  %s\n", sha256.Sum256(member), name)
