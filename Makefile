@@ -159,12 +159,13 @@ vet:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
 	go vet ./...
 
-lint: lint-go lint-ui ## run gofmt, vet and staticcheck on all Go code, and the web UI's type check, linter and unit tests
+lint: lint-go lint-ui ## run gofmt, vet, go fix and staticcheck on all Go code, and the web UI's type check, linter and unit tests
 
 lint-go: vet
 	@! git grep --untracked --no-color '^//go:build' -- '*_test.go' | grep -vE ':build (!?race|$(subst $(comma),|,$(ALL_TAGS)))$$' || \
 		{ echo 'No target runs these tests: use one of the tags $(ALL_TAGS).' >&2; exit 1; }
 	go vet -tags $(ALL_TAGS) ./...
+	@.ci/gofix $(ALL_TAGS) || { echo 'go fix has changes: run make fix.' >&2; exit 1; }
 	GOGC=400 go run $(STATICCHECK) -tags $(ALL_TAGS) ./...
 	CGO_ENABLED=1 go vet $(PKCS11)
 	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(PKCS11)
@@ -178,6 +179,9 @@ generated: ## regenerate ui/dist and the output of make generate, and fail if th
 
 fmt: ## format the Go code
 	@gofmt -l -w $(GO_FILES)
+
+fix: ## apply the changes of go fix that make lint asks for
+	.ci/gofix $(ALL_TAGS) | git apply --allow-empty
 
 generate: ## generate deep copies, CRDs and RBAC
 	go generate ./...
