@@ -60,7 +60,7 @@ func (f *fixture) build(t *testing.T, version string) {
 			image, err := random.Image(64, 1)
 			must(t, err)
 			platform := &v1.Platform{OS: "linux", Architecture: arch}
-			index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: platform}})
+			index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Platform: platform})
 		}
 
 		dir, err := layout.Write(t.TempDir(), empty.Index)

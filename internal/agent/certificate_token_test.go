@@ -16,7 +16,7 @@ import (
 
 func TestReloadKeepsALeasedCertificateOnlyWithItsToken(t *testing.T) {
 	t.Chdir(t.TempDir())
-	server := &agenttest.Server{Fault: agenttest.Fault{Secret: agenttest.Leased(agenttest.Certificate(0, time.Hour), 3600)}}
+	server := &agenttest.Server{Secret: agenttest.Leased(agenttest.Certificate(0, time.Hour), 3600)}
 
 	previous := &Agent{}
 	for _, step := range []struct {
@@ -49,12 +49,11 @@ template {
 // This server never reports a revocation, so the agent must act on the new token alone, while the previous one is still valid.
 func TestEachLoginReplacesALeasedCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := &agenttest.Server{Fault: agenttest.Fault{
+		server := &agenttest.Server{
 			Secret: agenttest.Leased(agenttest.Certificate(0, time.Hour), 3600),
 			Login: func() (int, any) {
 				return http.StatusOK, fmt.Sprintf(`{"auth":{"client_token":%q,"lease_duration":240}}`, rand.Text())
-			},
-		}}
+			}}
 		runAgainst(t, server, `{{ with pkiCert "pki/issue/web" }}{{ .Cert }}{{ .Key }}{{ end }}`, false)
 
 		if logins, issued, _ := server.Counts(); logins < 2 || issued != logins {

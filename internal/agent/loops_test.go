@@ -93,9 +93,9 @@ func TestAgentNeverLoops(t *testing.T) {
 // twice a minute.
 func TestAgentUnderAFloodOfChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := &agenttest.Server{Fault: agenttest.Fault{MaxSecrets: 630, Secret: func() (int, any) {
+		server := &agenttest.Server{MaxSecrets: 630, Secret: func() (int, any) {
 			return 200, `{"data":{"password":"` + rand.Text() + `"}}`
-		}}}
+		}}
 		dir := runAgainst(t, server, `{{ with secret "db/app" }}{{ .Data.password }}{{ end }}`, true)
 		server.Check(t)
 		if runs := countLines(dir + "/ran"); runs < 20 || runs > 32 {
@@ -112,9 +112,9 @@ func TestAgentUnderAFloodOfChanges(t *testing.T) {
 func TestPostponedCommandRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		server := &agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+		server := &agenttest.Server{Secret: func() (int, any) {
 			return 200, fmt.Sprintf(`{"data":{"password":"%d"}}`, min(time.Since(began)/time.Second, 100))
-		}}}
+		}}
 		dir := runAgainst(t, server, `{{ with secret "db/app" }}{{ .Data.password }}{{ end }}`, true)
 		if ran, _ := os.ReadFile(dir + "/ran"); !strings.HasSuffix(string(ran), "\n100\n") {
 			t.Errorf("the command saw %q, and not the last value, 100", ran)
@@ -128,13 +128,13 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 	for _, schedule := range []string{`"rotation_period":86400`, `"rotation_schedule":"0 0 * * *"`} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			server := &agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+			server := &agenttest.Server{Secret: func() (int, any) {
 				password := "old"
 				if time.Since(began) > time.Minute {
 					password = "new"
 				}
 				return 200, fmt.Sprintf(`{"data":{"password":%q,"last_vault_rotation":"x","ttl":%d,%s}}`, password, 86400-int(time.Since(began).Seconds()), schedule)
-			}}}
+			}}
 			dir := runAgainst(t, server, `{{ with secret "db/app" }}{{ .Data }}{{ end }}`, false)
 			if out, _ := os.ReadFile(dir + "/out"); !strings.Contains(string(out), "password:new") || countLines(dir+"/ran") != 2 {
 				t.Errorf("the file has %q after %d runs of its command, want the new password after 2", out, countLines(dir+"/ran"))

@@ -70,7 +70,7 @@ command_timeout = "2m"
 // A wrapped token that has not reached its sink is delivered after a reload.
 func TestReloadDeliversAWrappedToken(t *testing.T) {
 	t.Chdir(t.TempDir())
-	server := &agenttest.Server{Fault: agenttest.Fault{Login: func() (int, any) { return http.StatusOK, `{"wrap_info":{"token":"wrapped"}}` }}}
+	server := &agenttest.Server{Login: func() (int, any) { return http.StatusOK, `{"wrap_info":{"token":"wrapped"}}` }}
 	const method, sink = `wrap_ttl = "5m"`, `sink "file" { config = { path = "late/token" } } }`
 	first, stop := launch(t, server, &Agent{}, method, sink)
 	poll.Until(t, "the login", func() bool { logins, _, _ := server.Counts(); return logins > 0 })

@@ -29,7 +29,7 @@ type scriptedServer struct {
 }
 
 func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
-	return (&agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+	return (&agenttest.Server{Secret: func() (int, any) {
 		name := path.Base(r.URL.Path)
 		s.mu.Lock()
 		s.reads[name]++
@@ -38,7 +38,7 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 			return http.StatusOK, `{"data":` + data + `}`
 		}
 		return http.StatusNotFound, `{"errors":[]}`
-	}}}).RoundTrip(r)
+	}}).RoundTrip(r)
 }
 
 // run runs an agent for ten minutes with extra configuration, and calls during(agent) meanwhile. It returns the content of the

@@ -76,15 +76,16 @@ func (f Facts) checkBackup(c *Check) {
 }
 
 func (f Facts) addBackupMissing(c *Check) {
-	message := "There is no off-site backup: no schedule writes to a bucket outside the cluster."
+	var message strings.Builder
+	message.WriteString("There is no off-site backup: no schedule writes to a bucket outside the cluster.")
 	fix := f.addOffsiteFix()
 	for _, s := range f.Schedules {
 		if s.Bucket != "" {
-			message += fmt.Sprintf(" %s is inside. %s", s.describeBucket(), f.locate(s).reason)
+			fmt.Fprintf(&message, " %s is inside. %s", s.describeBucket(), f.locate(s).reason)
 			fix += "\n# Or, if that address only forwards to another site: " + s.confirmFix()
 		}
 	}
-	c.add(Critical, "backup_missing", fix, "%s", message)
+	c.add(Critical, "backup_missing", fix, "%s", message.String())
 }
 
 func (f Facts) checkRestoreBlock(c *Check, best Schedule) {

@@ -40,7 +40,7 @@ func TestBucketLocation(t *testing.T) {
 
 		s := &f.Schedules[0]
 		s.Endpoint = c.endpoint
-		for _, peer := range strings.Fields(c.peers) {
+		for peer := range strings.FieldsSeq(c.peers) {
 			address, _ := netip.ParseAddr(peer)
 			s.Peers = append(s.Peers, address)
 		}
@@ -103,8 +103,8 @@ func TestBackupSummaryStatesItsLimits(t *testing.T) {
 }
 
 func TestBrokenOnlySealIsOneFinding(t *testing.T) {
-	broken := Seal{Reading: Reading{Name: "kms", Status: Critical}, Enrolled: true}
-	tpm := Seal{Reading: Reading{Name: "tpm", Status: OK}, Enrolled: true, PerNode: true}
+	broken := Seal{Name: "kms", Status: Critical, Enrolled: true}
+	tpm := Seal{Name: "tpm", Status: OK, Enrolled: true, PerNode: true}
 	brokenTPM := tpm
 	brokenTPM.Status = Critical
 

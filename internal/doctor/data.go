@@ -165,12 +165,13 @@ func (c commands) remote(m Member) string {
 // download names the archive only once it is whole. The archive has the node's private key.
 func (c commands) download(m Member) string {
 	saved := m.savedData()
-	tar := "tar -cf - -C " + c.remoteWord(saved.Dir) + " " + c.remoteWord(saved.Identity)
+	var tar strings.Builder
+	tar.WriteString("tar -cf - -C " + c.remoteWord(saved.Dir) + " " + c.remoteWord(saved.Identity))
 	for _, state := range saved.States {
-		tar += " " + c.remoteWord(state)
+		tar.WriteString(" " + c.remoteWord(state))
 	}
 
 	name := m.ID + "-" + path.Base(saved.States[len(saved.States)-1]) + ".tar" // replaces no archive of another mismatch
 	final, partial := quote(name), quote(name+".part")
-	return fmt.Sprintf("(umask 077; %s > %s && mv -f %s %s)", c.remote(m)+tar, partial, partial, final)
+	return fmt.Sprintf("(umask 077; %s > %s && mv -f %s %s)", c.remote(m)+tar.String(), partial, partial, final)
 }

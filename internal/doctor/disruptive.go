@@ -97,9 +97,10 @@ func offerRestore(conjunction, url string) string {
 // offerDeletingCopies is always a comment, because no check can tell whether the owner needs a write in them.
 func (c commands) offerDeletingCopies(m Member) string {
 	saved := m.savedData()
-	command := c.remote(m) + "rm -r"
+	var command strings.Builder
+	command.WriteString(c.remote(m) + "rm -r")
 	for _, state := range saved.States {
-		command += " " + c.remoteWord(path.Join(saved.Dir, state))
+		command.WriteString(" " + c.remoteWord(path.Join(saved.Dir, state)))
 	}
-	return "# Once you have checked that the cluster has the right data, delete the copy:\n# " + command
+	return "# Once you have checked that the cluster has the right data, delete the copy:\n# " + command.String()
 }

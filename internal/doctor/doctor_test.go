@@ -18,7 +18,7 @@ func healthy(nodes int) Facts {
 	f := Facts{Now: now, Keys: Keys{Shares: 5, Threshold: 3, Auto: true}, Schedules: []Schedule{{Name: "r2", Bucket: "b", Taken: now, Listed: now, Rehearsed: now}}}
 	f.SecretExpiry = &SecretExpiry{Notice: 7 * 24 * time.Hour}
 	for i := range nodes {
-		local := &Local{Files: Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Reading: Reading{Name: "kms", Status: OK}, Enrolled: true}}}
+		local := &Local{Files: Files{Dir: "/data"}, AuditChecked: true, Audit: []AuditDevice{{Path: "file/"}}, Seals: []Seal{{Name: "kms", Status: OK, Enrolled: true}}}
 		f.Members = append(f.Members, Member{ID: fmt.Sprint("n", i), Address: fmt.Sprintf("n%d.internal:8201", i), Active: i == 0,
 			Voter: true, WantsVote: true, Responds: true, Autopilot: OK, Local: local})
 	}
@@ -74,7 +74,7 @@ func TestFindings(t *testing.T) {
 		{"critical seal_unhealthy", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Enrolled = false }},
 		{"unknown not_checked", 3, func(_ *Facts, m *Member) { m.Local.Seals[0].Status = Unknown }},
 		{"warning seal_unhealthy", 3, func(_ *Facts, m *Member) {
-			m.Local.Seals = append(m.Local.Seals, Seal{Reading: Reading{Status: Critical}})
+			m.Local.Seals = append(m.Local.Seals, Seal{Status: Critical})
 		}},
 		{"warning seal_change_pending", 3, func(_ *Facts, m *Member) { m.Local.SealMigration = true }},
 		{"warning too_few_nodes, critical backup_unrestorable", 2, func(f *Facts, m *Member) { f.Members[0].Local.Seals[0].PerNode, m.Local.Seals[0].PerNode = true, true }},
@@ -188,8 +188,8 @@ func TestMismatchWithAMissingMember(t *testing.T) {
 
 func TestNothingIsOKInAnOutage(t *testing.T) {
 	for _, o := range []Outage{{},
-		{Outage: health.Outage{Reason: health.Sealed}}, {Outage: health.Outage{Reason: health.NoActiveNode}},
-		{Outage: health.Outage{Reason: health.NotAudited}}, {Denied: true}, {Removed: true}, {Uninitialized: true}} {
+		{Reason: health.Sealed}, {Reason: health.NoActiveNode},
+		{Reason: health.NotAudited}, {Denied: true}, {Removed: true}, {Uninitialized: true}} {
 		for _, c := range o.Report(time.Now()).Checks {
 			if c.Status.Rank() < Unknown.Rank() {
 				t.Errorf("%+v: %s is %s", o, c.ID, c.Status)
@@ -233,7 +233,7 @@ func TestDiskWarnsBeforeEviction(t *testing.T) {
 
 // Advice about a lost quorum would lead the owner to recover the cluster from this node's data.
 func TestRefusedLeaderIsNoLostQuorum(t *testing.T) {
-	report := Outage{Outage: health.Outage{Reason: health.NoActiveNode, Faults: []health.Fault{{Kind: health.LeaderRefused}}}}.Report(time.Now())
+	report := Outage{Reason: health.NoActiveNode, Faults: []health.Fault{{Kind: health.LeaderRefused}}}.Report(time.Now())
 
 	findings := report.Check(Nodes).Findings
 	if len(findings) != 1 || !strings.Contains(findings[0].Message, "reverted") {

@@ -12,7 +12,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -116,7 +115,7 @@ func apply(t *testing.T, as client.Client, manifests string) {
 // create makes a namespace with its default service account.
 func (p *plane) create(t *testing.T, namespace string) {
 	t.Helper()
-	if err := p.kube.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); err != nil {
+	if err := p.kube.Create(t.Context(), &corev1.Namespace{Name: namespace}); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.cp.WaitServiceAccount(t.Context(), namespace, "default"); err != nil {
@@ -221,7 +220,7 @@ func (p *plane) gone(t *testing.T, namespace, name string) {
 // plain makes a Secret that nobody owns.
 func (p *plane) plain(t *testing.T, namespace, name string, data map[string]string) {
 	t.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, StringData: data}
+	secret := &corev1.Secret{Namespace: namespace, Name: name, StringData: data}
 	if err := p.kube.Create(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 		return stream.SendMsg(&pluginwire.Number{Value: int64(os.Getpid())})
 	}
 	plugin.Serve(&plugin.ServeConfig{
-		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: cookie, MagicCookieValue: "yes"},
+		MagicCookieKey: cookie, MagicCookieValue: "yes",
 		VersionedPlugins: map[int]plugin.PluginSet{1: {"test": noServices{}}},
 		GRPCServer: func(options []grpc.ServerOption) *grpc.Server {
 			return grpc.NewServer(append(options, grpc.UnknownServiceHandler(serve))...)

@@ -93,7 +93,8 @@ func (p *Process) configure(c Command, protocol Protocol) {
 	}
 
 	p.config = &plugin.ClientConfig{
-		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: protocol.CookieKey, MagicCookieValue: protocol.CookieValue},
+		MagicCookieKey:   protocol.CookieKey,
+		MagicCookieValue: protocol.CookieValue,
 		VersionedPlugins: versions,
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
 		RunnerFunc: func(_ hclog.Logger, handshake *exec.Cmd, dir string) (runner.Runner, error) {

@@ -24,7 +24,7 @@ func (s *fullServer) play(script string) {
 		}
 		w := s.send(parts[0], parts[1], token, parts[2])
 		ok, body := w.Code < http.StatusMultipleChoices, w.Body.String()
-		for _, option := range strings.Fields(options) {
+		for option := range strings.FieldsSeq(options) {
 			switch name, field, saves := strings.Cut(option, "="); {
 			case option[0] == '+' || option[0] == '-':
 				ok = ok && strings.Contains(body, option[1:]) == (option[0] == '+')

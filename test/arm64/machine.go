@@ -144,7 +144,7 @@ func (s suite) run(ctx context.Context, root, wrappers string) error {
 	}
 
 	counts := map[string]int{}
-	for _, command := range strings.Fields(string(calls)) {
+	for command := range strings.FieldsSeq(string(calls)) {
 		counts[command]++
 	}
 	for _, command := range s.commands {

@@ -31,7 +31,7 @@ func TestProfilesAndAnotherVersion(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &log)
 	}
-	o := options{dir: t.TempDir(), length: 5 * time.Millisecond, costs: true, only: "health", baselines: baselines{before: programs}, profiles: t.TempDir(), log: &log}
+	o := options{dir: t.TempDir(), length: 5 * time.Millisecond, costs: true, only: "health", before: programs, profiles: t.TempDir(), log: &log}
 	if err := run(t.Context(), o, &out); err != nil || !strings.Contains(out.String(), " (before: ") {
 		t.Fatalf("%v\n%s%s", err, &out, &log)
 	}

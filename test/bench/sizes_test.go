@@ -41,7 +41,7 @@ func TestSizes(t *testing.T) {
 
 func TestSizeIsChecked(t *testing.T) {
 	for _, size := range []string{"secrets", "secrets=9", "policies=100"} {
-		b := &bench{options: options{size: size}}
+		b := &bench{size: size}
 		if _, err := b.measureSizes(t.Context()); err == nil || !strings.Contains(err.Error(), "-size") {
 			t.Errorf("-size %s: %v", size, err)
 		}

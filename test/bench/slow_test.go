@@ -24,7 +24,7 @@ func TestRequestsWaitForTwoFsyncs(t *testing.T) {
 	defer stop()
 
 	var log bytes.Buffer
-	b := &bench{review: review, options: options{length: 5 * time.Millisecond, log: &log}}
+	b := &bench{review: review, length: 5 * time.Millisecond, log: &log}
 	products, err := b.products(t.Context())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &log)
@@ -112,7 +112,7 @@ func TestSlowTable(t *testing.T) {
 		p.Alone = append(p.Alone, alone{Latency: 22 * time.Millisecond, Syncs: 2})
 	}
 	for range slowWorkloads {
-		p.Requests = append(p.Requests, shared{figures: figures{Rate: 700}})
+		p.Requests = append(p.Requests, shared{Rate: 700})
 	}
 
 	var out bytes.Buffer

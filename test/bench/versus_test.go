@@ -25,7 +25,7 @@ func TestVersus(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stop()
-	b := &bench{review: review, options: options{conns: 4, length: 5 * time.Millisecond, log: &log}}
+	b := &bench{review: review, conns: 4, length: 5 * time.Millisecond, log: &log}
 	p := product{Name: "stand-in", binary: filepath.Join(binDir, "vault"), multiplier: 3}
 	if err := b.measureProduct(t.Context(), &p, t.TempDir(), 1); err != nil {
 		t.Fatalf("%v\n%s", err, &log)
@@ -41,7 +41,7 @@ func TestVersus(t *testing.T) {
 }
 
 func TestVersusRefusesAnotherProgram(t *testing.T) {
-	b := &bench{options: options{baselines: baselines{vault: "/bin/true"}}}
+	b := &bench{vault: "/bin/true"}
 	if _, err := b.measureVersus(t.Context()); err == nil || !strings.Contains(err.Error(), "must name Vault's binary") {
 		t.Errorf("got %v", err)
 	}

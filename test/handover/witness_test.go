@@ -32,7 +32,7 @@ func (w *world) newWitness(t *testing.T, namespace string) *witness {
 // wantNoChange replays all revisions since the witness began, up to a marker in markerNamespace. It returns how many it has checked.
 func (w *witness) wantNoChange(t *testing.T, markerNamespace string) (revisions int) {
 	t.Helper()
-	marker := w.create(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: markerNamespace, GenerateName: "marker-"}})
+	marker := w.create(t, &corev1.Secret{Namespace: markerNamespace, GenerateName: "marker-"})
 	defer func() { check(t, w.Kube.Delete(t.Context(), marker)) }()
 
 	since := &client.ListOptions{Namespace: w.namespace, Raw: &metav1.ListOptions{ResourceVersion: w.version}}

@@ -17,7 +17,6 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -84,7 +83,7 @@ func (w *world) useChartRBAC(t *testing.T) {
 	for document := range strings.SplitSeq(string(rendered), "\n---\n") {
 		var role rbacv1.ClusterRole
 		if err := yaml.Unmarshal([]byte(document), &role); err == nil && role.Kind == "ClusterRole" && strings.HasSuffix(role.Name, "-manager") {
-			check(t, w.Kube.Update(t.Context(), &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "strongroom-operator"}, Rules: role.Rules}))
+			check(t, w.Kube.Update(t.Context(), &rbacv1.ClusterRole{Name: "strongroom-operator", Rules: role.Rules}))
 			return
 		}
 	}
@@ -175,8 +174,8 @@ func (w *world) namespace(t *testing.T, name string) string {
 // newSecret returns a Secret with a password of its own.
 func newSecret(namespace, name string) *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{}, Annotations: map[string]string{}},
-		Data:       map[string][]byte{"password": []byte(canary + namespace + name)},
+		Namespace: namespace, Name: name, Labels: map[string]string{}, Annotations: map[string]string{},
+		Data: map[string][]byte{"password": []byte(canary + namespace + name)},
 	}
 }
 

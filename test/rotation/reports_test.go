@@ -15,7 +15,6 @@ import (
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
@@ -69,9 +68,9 @@ func (w world) put(t *testing.T, name, password string) {
 // startPod creates a ready pod that has just read a Secret.
 func (w world) startPod(t *testing.T, name, secret string) {
 	t.Helper()
-	from := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: secret}}}
+	from := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{Name: secret}}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name},
+		Namespace: "shop", Name: name,
 		Spec: corev1.PodSpec{
 			SchedulerName: "none",
 			Containers:    []corev1.Container{{Name: "app", Image: "none", EnvFrom: []corev1.EnvFromSource{from}}},

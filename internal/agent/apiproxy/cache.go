@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -195,9 +196,7 @@ func (c *cache) forwardRenewal(w http.ResponseWriter, r *http.Request) {
 }
 
 func (e *entry) write(w http.ResponseWriter) {
-	for name, values := range e.Header {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), e.Header)
 	w.Header().Set("X-Cache", "HIT")
 	w.Header().Set("Age", strconv.Itoa(int(time.Since(e.At).Seconds())))
 

@@ -192,9 +192,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 // override applies environment variables or flags. names maps them to settings, and value reads them. Empty values are ignored.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.serverSetters()
-	for name, set := range d.logSetters() {
-		setters[name] = set
-	}
+	maps.Copy(setters, d.logSetters())
 	d.addConnectionSetters(setters)
 	setters["num_retries"] = parseRetries(&d.config.Server.Retries)
 	setters["exit_after_auth"] = settings.Boolean(&d.config.ExitAfterAuth)

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
 func TestCommandRunsWhenDiscardedOutputChanges(t *testing.T) {
@@ -15,7 +13,7 @@ func TestCommandRunsWhenDiscardedOutputChanges(t *testing.T) {
 	if err := os.Symlink(os.DevNull, null); err != nil {
 		t.Fatal(err)
 	}
-	r, p := &Renderer{logger: hclog.NewNullLogger()}, &templateState{Template: config.Template{Destination: null}}
+	r, p := &Renderer{logger: hclog.NewNullLogger()}, &templateState{Destination: null}
 	for i, step := range []struct {
 		content string
 		runs    bool

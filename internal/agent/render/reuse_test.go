@@ -17,8 +17,6 @@ import (
 	"github.com/hashicorp/consul-template/dependency"
 	consul "github.com/hashicorp/consul-template/template"
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
 func TestCertificateIsReusedFromAllFilesOfItsTemplate(t *testing.T) {
@@ -64,7 +62,7 @@ func TestCertificateIsReusedFromAllFilesOfItsTemplate(t *testing.T) {
 		}
 		parsed, _ := consul.NewTemplate(&consul.NewTemplateInput{Contents: "{{/* pkiCert keeps it */}}{{/* pkiCert, again */}}{{ .Key | writeToFile \"key\" }}{{ .CA | writeToFile `ca` }}"})
 		q, _ := parseQuery(strings.Fields("pki/issue/web " + c.names))
-		(&templateState{Template: config.Template{Destination: "cert"}, parsed: parsed}).describeCertificate(&q)
+		(&templateState{Destination: "cert", parsed: parsed}).describeCertificate(&q)
 		pems, leaf := q.findCertificate()
 		if (leaf != nil) != c.reused || c.reused && (pems.Cert != cert || pems.Key != key || pems.CA != ca || len(pems.CAChain) != 1) {
 			t.Errorf("%s: reused %v: %+v", name, leaf != nil, pems)

@@ -18,12 +18,11 @@ import (
 func TestSinkTokenCheck(t *testing.T) {
 	for uses, wantLookups := range map[int]bool{0: true, 3: false} {
 		synctest.Test(t, func(t *testing.T) {
-			server := &agenttest.Server{Fault: agenttest.Fault{
+			server := &agenttest.Server{
 				Login: func() (int, any) {
 					return 200, fmt.Sprintf(`{"auth": {"client_token": "t", "policies": ["default"], "num_uses": %d}}`, uses)
 				},
-				Renew: func() (int, any) { return 403, `{"errors": ["permission denied"]}` },
-			}}
+				Renew: func() (int, any) { return 403, `{"errors": ["permission denied"]}` }}
 			jwt := &config.SuppliedJWT{Token: func(context.Context) (string, error) { return "jwt", nil }}
 			s, err := New(&config.Config{
 				Server: config.Server{Address: "http://127.0.0.1:1", Connections: server},

@@ -60,7 +60,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	case *config.Cert:
 		return &cert{method: m, Cert: *cfg, server: c.Server}
 	case *config.TokenFile:
-		return &tokenFile{m, credential{CredentialFile: config.CredentialFile{Path: cfg.Path}, logger: logger}}
+		return &tokenFile{m, credential{Path: cfg.Path, logger: logger}}
 	}
 	panic("the configuration contains an unimplemented auth method")
 }

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
 func TestRemovesOnlyTheUsedCredential(t *testing.T) {
@@ -17,7 +15,7 @@ func TestRemovesOnlyTheUsedCredential(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		c := credential{CredentialFile: config.CredentialFile{Path: path, Remove: true}, logger: hclog.NewNullLogger(), value: "used"}
+		c := credential{Path: path, Remove: true, logger: hclog.NewNullLogger(), value: "used"}
 		c.removeAfterLogin()
 		if _, err := os.Stat(path); (err == nil) != wantKept {
 			t.Errorf("a file with %q: want kept=%v, got %v", content, wantKept, err)

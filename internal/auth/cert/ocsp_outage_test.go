@@ -74,7 +74,7 @@ func TestOCSPOutageOfOneServer(t *testing.T) {
 				checker := newOCSPChecker()
 				checker.client.Transport = responders
 
-				r := &role{ocspConfig: ocspConfig{FailOpen: test.failOpen, QueryAll: test.queryAll, Retries: 4}}
+				r := &role{FailOpen: test.failOpen, QueryAll: test.queryAll, Retries: 4}
 				for server := range strings.FieldsSeq(test.servers) {
 					r.Servers = append(r.Servers, "http://"+server)
 				}

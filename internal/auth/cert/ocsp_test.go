@@ -101,9 +101,7 @@ func TestOCSP(t *testing.T) {
 	} {
 		f := mount(t)
 		role := object{"certificate": ca.pem(), "ocsp_enabled": true, "ocsp_max_retries": 0}
-		for name, value := range c.role {
-			role[name] = value
-		}
+		maps.Copy(role, c.role)
 		f.must(engine.Create, "certs/r", role)
 		c.set()
 		if _, err := f.login("r", client); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
@@ -371,7 +369,7 @@ func TestOCSPIssuerNameInAnotherEncoding(t *testing.T) {
 func TestOCSPCanceledLoginDoesNotFailOpen(t *testing.T) {
 	ca := authority(t, nil, 1, "ca")
 	chain := []*x509.Certificate{issue(t, &ca, 10, nil).Certificate, ca.Certificate}
-	r := &role{ocspConfig: ocspConfig{FailOpen: true, Servers: []string{newResponder(t).url}}}
+	r := &role{FailOpen: true, Servers: []string{newResponder(t).url}}
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -396,7 +394,7 @@ func (hangingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestOCSPFailsOpenWithinTheRequestLimit(t *testing.T) {
 	ca := authority(t, nil, 1, "ca")
 	chain := []*x509.Certificate{issue(t, &ca, 10, nil).Certificate, ca.Certificate}
-	r := &role{ocspConfig: ocspConfig{FailOpen: true, Retries: 4, Servers: []string{"http://127.0.0.1:0"}}}
+	r := &role{FailOpen: true, Retries: 4, Servers: []string{"http://127.0.0.1:0"}}
 	checker := newOCSPChecker()
 	checker.client.Transport = hangingTransport{}
 
@@ -427,7 +425,7 @@ func TestOCSPStaleRevocationDoesNotFailOpen(t *testing.T) {
 	server := newResponder(t)
 	server.setResponse(t, ocsp.Revoked, ca, ca, func(r *ocsp.Response) { r.NextUpdate = time.Now().Add(-time.Hour) })
 
-	r := &role{ocspConfig: ocspConfig{FailOpen: true, Servers: []string{server.url}}}
+	r := &role{FailOpen: true, Servers: []string{server.url}}
 	if newOCSPChecker().check(t.Context(), r, chain, chain, 0) == nil {
 		t.Error("a revoked certificate passed")
 	}
@@ -443,7 +441,7 @@ func TestOCSPRetryDoesNotHideARefusal(t *testing.T) {
 	}))
 	defer server.Close()
 
-	r := &role{ocspConfig: ocspConfig{FailOpen: true, Retries: 1, Servers: []string{server.URL}}}
+	r := &role{FailOpen: true, Retries: 1, Servers: []string{server.URL}}
 	if newOCSPChecker().check(t.Context(), r, peer[:1], peer, 0) == nil {
 		t.Error("an issuer that the responder does not know passed")
 	}

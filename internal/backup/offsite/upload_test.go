@@ -77,10 +77,8 @@ func TestVector(t *testing.T) {
 	f := newFixture(t)
 	u := upload(offsite.Writer{
 		ClusterID: "0b1f6c1e-5d0a-4c57-9a3e-7f2d8c4b6a90", ID: "9f86d081-884c7d65", Schedule: "offsite",
-		Obsolete: offsite.Obsolete{
-			Supersedes:      map[string]uint64{"2c26b46b": 7},
-			SupersededTimes: map[string]int64{"2c26b46b": 1772355600000},
-		},
+		Supersedes:      map[string]uint64{"2c26b46b": 7},
+		SupersededTimes: map[string]int64{"2c26b46b": 1772355600000},
 	}, 12, 42)
 	u.Term = 3
 	u.Branch = "5d41402abc4b2a76"

@@ -73,7 +73,7 @@ func TestReceiptsOfEarlierReleases(t *testing.T) {
 			got[s.Installation()] = true
 		}
 
-		for _, want := range strings.Fields(test.want) {
+		for want := range strings.FieldsSeq(test.want) {
 			if !got[want] || len(got) != len(strings.Fields(test.want)) {
 				t.Errorf("%s: the contenders are %v, want %q", name, got, test.want)
 			}

@@ -262,7 +262,7 @@ func (r *rehearser) fetchSnapshot(ctx context.Context, download bool) *outcome {
 			}
 		}
 
-		t = &outcome{Rehearsal: Rehearsal{At: time.Now(), Err: err}, status: st}
+		t = &outcome{At: time.Now(), Err: err, status: st}
 		if err == nil {
 			t.Err = r.dryRunRestore(ctx, t, download)
 		}

@@ -58,7 +58,7 @@ func TestExtraDownloadsAreRateLimited(t *testing.T) {
 }
 
 func TestRetryOfOneSnapshotDoesNotDelayTheNext(t *testing.T) {
-	first := &outcome{Rehearsal: Rehearsal{Err: ErrOldKeys}, status: Status{LastURL: "a"}, bytesRead: 1}
+	first := &outcome{Err: ErrOldKeys, status: Status{LastURL: "a"}, bytesRead: 1}
 	if first.failedBefore(first) || !first.failedBefore(&outcome{status: Status{LastURL: "b"}}) {
 		t.Error("only the failure of a second snapshot may slow the rehearsals")
 	}

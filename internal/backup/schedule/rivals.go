@@ -3,6 +3,7 @@ package schedule
 import (
 	"fmt"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/backup/changes"
@@ -48,25 +49,25 @@ func (h history) Warning(name string) string {
 		return "a restore may not choose this cluster's snapshots, because the check for other copies of it failed: " + h.Unchecked
 	}
 
-	var stored string
+	var stored strings.Builder
 	for _, r := range h.Rivals {
 		if r.Move != "" {
-			stored += fmt.Sprintf("Another copy of this cluster left a marker, which says that %s. ", r.Move)
+			fmt.Fprintf(&stored, "Another copy of this cluster left a marker, which says that %s. ", r.Move)
 			continue
 		}
-		stored += fmt.Sprintf("Another copy of this cluster stored %s (last shared change: %s, last change there: %s). ",
-			path.Base(r.URL), offsite.FormatTime(r.LastShared), offsite.FormatTime(r.LastChange))
+		stored.WriteString(fmt.Sprintf("Another copy of this cluster stored %s (last shared change: %s, last change there: %s). ",
+			path.Base(r.URL), offsite.FormatTime(r.LastShared), offsite.FormatTime(r.LastChange)))
 	}
 
 	if h.Behind {
-		return "this cluster is behind, so a restore would not choose its snapshots. " + stored +
+		return "this cluster is behind, so a restore would not choose its snapshots. " + stored.String() +
 			"That copy has later changes, and has kept or discarded all changes of this cluster"
 	}
 	return fmt.Sprintf("the history has split, so a restore would wait for you to choose. %s"+
 		"Each may have changes that the other lacks (last change here: %s). "+
 		"To keep the other data, restore its snapshot, which replaces this cluster's data. "+
 		"To discard it, stop any other copy, and then write to sys/storage/raft/snapshot-auto/resume/%s",
-		stored, offsite.FormatTime(h.Last.Time), name)
+		stored.String(), offsite.FormatTime(h.Last.Time), name)
 }
 
 // withWarning returns st with the warning as its last error, unless the last attempt failed.

@@ -76,7 +76,7 @@ func (r *rehearser) selection(ctx context.Context, st Status, maxAge time.Durati
 			if last != nil && last.Err != nil {
 				return last
 			}
-			return &outcome{Rehearsal: Rehearsal{Err: errSelecting}}
+			return &outcome{Err: errSelecting}
 		}
 	}
 }

@@ -58,8 +58,8 @@ func (s *Size) add(v reflect.Value, depth int) {
 			s.add(entry.Value(), depth+1)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			s.add(v.Field(i), depth+1)
+		for _, field := range v.Fields() {
+			s.add(field, depth+1)
 		}
 	}
 }

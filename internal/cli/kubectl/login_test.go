@@ -18,7 +18,7 @@ func TestAppsTokenGoesOnlyWhereTheCallerSays(t *testing.T) {
 		{address, "kubernetes", "team", "only at auth/kubernetes"},
 		{address, "kubernetes", "", "create a token"},
 	} {
-		c := &call{IO: IO{Getenv: func(string) string { return "" }}, address: test.flag, kube: fake.NewSimpleDynamicClient(runtime.NewScheme())}
+		c := &call{Getenv: func(string) string { return "" }, address: test.flag, kube: fake.NewSimpleDynamicClient(runtime.NewScheme())}
 		at := &account{
 			address: address, serverNamespace: test.namespace, method: "kubernetes", mount: test.mount,
 			role: "any", serviceAccount: "default", audiences: []string{"other", vaultclient.AppsAudience},

@@ -24,7 +24,7 @@ func gaps(t *testing.T, l *Limiter, n int, pause time.Duration) (all []time.Dura
 func TestLimiterBacksOffAndRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const s = time.Second
-		l := &Limiter{Policy: Policy{Quiet: 3 * s, Burst: 2, Max: 10 * s}}
+		l := &Limiter{Quiet: 3 * s, Burst: 2, Max: 10 * s}
 		if got, want := gaps(t, l, 9, 0), []time.Duration{0, 0, 0, s, 2 * s, 4 * s, 8 * s, 10 * s, 10 * s}; !slices.Equal(got, want) {
 			t.Errorf("a tight loop: %v, want %v", got, want)
 		}

@@ -165,7 +165,9 @@ func (c *Collector) checkSeals(ctx context.Context, m *member.Member, since time
 
 		perNode := slices.ContainsFunc(seals.Configured, func(n seal.Named) bool { return n.Name == s.Name && n.PerNode })
 		state := doctor.Seal{
-			Reading:  doctor.Reading{Name: s.Name, Status: status, Text: s.Problem},
+			Name:     s.Name,
+			Status:   status,
+			Text:     s.Problem,
 			Enrolled: s.Enrolled,
 			PerNode:  perNode,
 		}

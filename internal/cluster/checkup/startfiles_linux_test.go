@@ -19,7 +19,7 @@ func TestSealFileInMemory(t *testing.T) {
 		t.Setenv("CREDENTIALS_DIRECTORY", c.credentials)
 
 		var got doctor.Seal
-		New(Config{Options: Options{Namespace: c.namespace}}).describeSealFiles(t.Context(), seals, &got)
+		New(Config{Namespace: c.namespace}).describeSealFiles(t.Context(), seals, &got)
 		if len(got.VolatileFiles) != c.want {
 			t.Errorf("%+v: got %q", c, got.VolatileFiles)
 		}

@@ -61,15 +61,13 @@ type record struct {
 func newRecord(c *snapshot.Checked, source string) *record {
 	m := c.Meta
 	return &record{
-		Snapshot: Snapshot{
-			ID:          sanitizeText(m.ID),
-			Created:     m.Created.UTC(),
-			ClusterID:   sanitizeText(m.ClusterID),
-			ClusterName: sanitizeText(m.ClusterName),
-			Source:      source,
-		},
-		Sums:       c.Sums,
-		SealedSums: c.Sealed,
+		ID:          sanitizeText(m.ID),
+		Created:     m.Created.UTC(),
+		ClusterID:   sanitizeText(m.ClusterID),
+		ClusterName: sanitizeText(m.ClusterName),
+		Source:      source,
+		Sums:        c.Sums,
+		SealedSums:  c.Sealed,
 	}
 }
 

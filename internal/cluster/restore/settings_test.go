@@ -67,7 +67,7 @@ func TestNoRestartAfterAutoJoinLosesAPeerWithData(t *testing.T) {
 
 	pods := []join.Target{{LeaderAPIAddr: peer.URL}}
 	autoJoin := join.Target{Resolve: func(context.Context) ([]join.Target, error) { return pods, nil }}
-	joiner := join.New(nil, member.NewLock(), join.Config{Options: join.Options{Targets: []join.Target{autoJoin}}})
+	joiner := join.New(nil, member.NewLock(), join.Config{Targets: []join.Target{autoJoin}})
 	joiner.Survey(t.Context())
 	pods = nil // scaled down
 

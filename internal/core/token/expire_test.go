@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
@@ -18,7 +17,7 @@ func TestTokensExpireInBatches(t *testing.T) {
 			parent, _ := s.issue(t, store, Spec{})
 			s.issue(t, store, Spec{Parent: parent})
 		}
-		survivor, _ := s.issue(t, store, Spec{Grant: engine.Grant{TTL: 2 * time.Hour}})
+		survivor, _ := s.issue(t, store, Spec{TTL: 2 * time.Hour})
 		time.Sleep(time.Hour + time.Second)
 
 		counted := storagetest.NewFaults(store, nil)

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -79,7 +78,7 @@ func TestOldBatchParentInAnotherNamespace(t *testing.T) {
 		openImported(t, store, "other", secret.NewKey()): ErrInvalid,
 		openImported(t, store, "child/data", key):        ErrInvalid,
 	} {
-		parent, rawParent := parents.issue(t, store, Spec{Path: "p", Grant: engine.Grant{Policies: []string{"a"}}})
+		parent, rawParent := parents.issue(t, store, Spec{Path: "p", Policies: []string{"a"}})
 		raw := sealOld(t, key, child.ns, rawParent) + child.suffix
 		if _, err := child.Lookup(t.Context(), storage.Begin(store), raw, everything{}); err != want {
 			t.Errorf("parent in %s: %v, want %v", parents.ns, err, want)

@@ -114,7 +114,7 @@ func TestErrorsQuoteNoOtherService(t *testing.T) {
 
 func TestOneNamespaceCannotFillTheCache(t *testing.T) {
 	p := stubProvider(t, stubServer(t, nil))
-	for _, namespace := range strings.Split("aaaaabbba", "") {
+	for namespace := range strings.SplitSeq("aaaaabbba", "") {
 		if err := mountIn(t, p, namespace, t.TempDir(), nil); err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,11 +100,11 @@ func certStampOf(s config.Server) string {
 		files = append(files, more...)
 	}
 
-	stamp := ""
+	var stamp strings.Builder
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil {
-			stamp += fmt.Sprintf("%s %d %d\n", file, info.Size(), info.ModTime().UnixNano())
+			fmt.Fprintf(&stamp, "%s %d %d\n", file, info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	return stamp
+	return stamp.String()
 }

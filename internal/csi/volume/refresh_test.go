@@ -20,11 +20,11 @@ func TestRefreshIgnoresEarlierRead(t *testing.T) {
 		const latency = time.Second
 		var password atomic.Value
 		password.Store("old")
-		server := &agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+		server := &agenttest.Server{Secret: func() (int, any) {
 			data := map[string]any{"password": password.Load()}
 			time.Sleep(latency)
 			return http.StatusOK, map[string]any{"data": data}
-		}}}
+		}}
 
 		spec := Spec{
 			Server:  config.Server{Address: "http://127.0.0.1:1", Connections: server},

@@ -125,7 +125,7 @@ func (s *Sender) beatIfDue(ctx context.Context, node Node) (untilDue time.Durati
 		urls.failure = cmp.Or(urls.failure, s.state.targets.failure)
 	}
 	if urls != s.state.targets {
-		s.state = state{delivery: delivery{targets: urls}}
+		s.state = state{targets: urls}
 	}
 	if urls == (targets{}) {
 		return interval

@@ -3,6 +3,7 @@ package database
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -55,9 +56,7 @@ func TestRedisSettings(t *testing.T) {
 	m := redisMount{mounted: newEmptyMount(t)}
 	config := func(more object) object {
 		all := object{"plugin_name": redisPlugin, "host": "127.0.0.1", "port": "1", "username": "u", "password": "p", "verify_connection": false}
-		for name, value := range more {
-			all[name] = value
-		}
+		maps.Copy(all, more)
 		return all
 	}
 	for _, c := range []struct {

@@ -81,12 +81,12 @@ func importConfig(ctx context.Context, from mountimport.Source, into mountimport
 		"CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 
 	r.Set("url", serverURLs(r.Text("url")))
-	old := config{Server: ldapconn.Server{
+	old := config{
 		URL:         r.Text("url"),
 		StartTLS:    !r.IsBlank("starttls"),
 		Certificate: r.Text("certificate"),
 		ClientCert:  r.Text("client_tls_cert"),
-	}}
+	}
 	if old.ignoresCertificates() { // fix the config instead of rejecting it, because it may hold the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because the config's certificate needs TLS but its URL uses ldap://; "+

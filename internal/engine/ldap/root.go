@@ -80,7 +80,8 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 		return err
 	}
 	a := &rootAttempt{
-		Attempt: rotation.Attempt{Manual: by == byRequest, Queued: before.Root.Next},
+		Manual:  by == byRequest,
+		Queued:  before.Root.Next,
 		resumed: before.Root.Pending != "",
 	}
 

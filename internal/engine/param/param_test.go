@@ -163,7 +163,7 @@ func TestDecode(t *testing.T) {
 	fields := param.Fields[input]()
 	got, err := param.Decode[input](give(t, fields, `{"name":"N","enabled":false,"options":{"a":1},"config":{"x":[1]},"any":"text"}`))
 	no := false
-	want := &input{page: page{Limit: 100}, Name: "n", Enabled: &no, Options: map[string]string{"a": "1"}, Config: json.RawMessage(`{"x":[1]}`),
+	want := &input{Limit: 100, Name: "n", Enabled: &no, Options: map[string]string{"a": "1"}, Config: json.RawMessage(`{"x":[1]}`),
 		Any: json.RawMessage(`"text"`), Wait: 30 * time.Second, Kinds: []string{"a", "b"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v, %v\nwant %+v", got, err, want)

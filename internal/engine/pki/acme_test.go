@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -164,9 +165,7 @@ func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 				t.Error(err)
 			}
 		}
-		for name, values := range resp.Raw.Header {
-			w.Header()[name] = values
-		}
+		maps.Copy(w.Header(), resp.Raw.Header)
 		w.Header().Set("Content-Type", resp.Raw.ContentType)
 		w.WriteHeader(resp.Raw.Status)
 		w.Write(resp.Raw.Body)

@@ -220,7 +220,8 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		return nil, orderNotFound()
 	}
 
-	bundle := pemText("CERTIFICATE", cert.Raw) + "\n"
+	var bundle strings.Builder
+	bundle.WriteString(pemText("CERTIFICATE", cert.Raw) + "\n")
 	if e := v.config.issuer(o.Issuer); e != nil {
 		i, err := h.issuing.signers.issuers.load(ctx, v.Storage, e)
 		if err != nil {
@@ -232,10 +233,10 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		}
 		for n, link := range chain {
 			if n == 0 || !link.isRoot() { // include the issuer even if it is a root, because certbot requires it
-				bundle += link.pem + "\n"
+				bundle.WriteString(link.pem + "\n")
 			}
 		}
 	}
 
-	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typePEM, Header: http.Header{}, Body: []byte(bundle)}}, nil
+	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typePEM, Header: http.Header{}, Body: []byte(bundle.String())}}, nil
 }

@@ -147,7 +147,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}
 
 	storageKey := otpStorageKey(password.String())
-	record := otpRecord{login: login{User: user, IP: ip.String(), Role: name}, Expires: time.Now().Add(ttl).Unix()}
+	record := otpRecord{User: user, IP: ip.String(), Role: name, Expires: time.Now().Add(ttl).Unix()}
 	if err := storage.PutJSON(req.Storage, storageKey, record); err != nil {
 		return nil, err
 	}

@@ -126,8 +126,8 @@ func TestSealedNodeLeavesAGapUnlessItRefusesRequests(t *testing.T) {
 func TestGaugesFollowTheActiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, now := NewRecorder(Interval), NewRecorder(Interval), time.Now().Unix()
-		a.add(Sample{Time: now - 20, Gauges: Gauges{Leases: &Leases{5, 1}, Lag: map[string]uint64{"b": 7, "removed": 1}}})
-		b.add(Sample{Time: now, Gauges: Gauges{Leases: &Leases{6, 2}, Lag: map[string]uint64{"a": 0}}})
+		a.add(Sample{Time: now - 20, Leases: &Leases{5, 1}, Lag: map[string]uint64{"b": 7, "removed": 1}})
+		b.add(Sample{Time: now, Leases: &Leases{6, 2}, Lag: map[string]uint64{"a": 0}})
 		time.Sleep(settled)
 		got := a.Merge([]Node{nodeOf("a", a), nodeOf("b", b)})
 		wantTail(t, "leases", got.Leases, "[5,null,6]")

@@ -81,7 +81,8 @@ type merger struct {
 }
 
 func newMerger(start, interval int64) *merger {
-	return &merger{nodes: map[string]NodeReport{}, Report: Report{
+	return &merger{
+		nodes:        map[string]NodeReport{},
 		Start:        start,
 		Interval:     interval,
 		Requests:     make([]*uint64, points),
@@ -92,7 +93,7 @@ func newMerger(start, interval int64) *merger {
 		P99:          make([]*float64, points),
 		Leases:       make([]*int, points),
 		Tokens:       make([]*int, points),
-	}}
+	}
 }
 
 func (m *merger) addRequests(i int, nodeID string, s Sample) {

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -20,7 +19,7 @@ import (
 )
 
 func request(namespace, name any) reconcile.Request {
-	return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: fmt.Sprint(namespace), Name: fmt.Sprint(name)}}
+	return reconcile.Request{Namespace: fmt.Sprint(namespace), Name: fmt.Sprint(name)}
 }
 
 func open(t *testing.T, options controller.Options) *queue {

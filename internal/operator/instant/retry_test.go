@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -18,7 +17,7 @@ func TestRetryRefusedWakesOnlyWhatAServerRefused(t *testing.T) {
 	watcher.queue = workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer watcher.queue.ShutDown()
 	request := func(reason string) reconcile.Request {
-		return reconcile.Request{NamespacedName: types.NamespacedName{Name: reason}}
+		return reconcile.Request{Name: reason}
 	}
 	woken := map[string]bool{"LoginFailed": true, "PermissionDenied": true, "MountNotFound": true, "TemplateError": false, "ServerSealed": false}
 	for reason := range woken {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -55,7 +54,7 @@ func TestADeletionIsSeenOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	again := &v1beta1.VaultSecret{ObjectMeta: metav1.ObjectMeta{Namespace: "giver", Name: "vs", UID: "other", Finalizers: []string{Finalizer}}}
+	again := &v1beta1.VaultSecret{Namespace: "giver", Name: "vs", UID: "other", Finalizers: []string{Finalizer}}
 	if err := l.Create(l.Context(), again); err != nil {
 		t.Fatal(err)
 	}

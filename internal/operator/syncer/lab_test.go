@@ -86,8 +86,8 @@ func newLab(t *testing.T) *lab {
 	}
 	built := fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1beta1.VaultSecret{}).WithReturnManagedFields().
 		WithObjects(accepting("taker", "giver"), accepting("other", "giver"), &v1beta1.VaultSecret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "giver", Name: "vs", UID: "uid", Generation: 1},
-			Spec:       v1beta1.VaultSecretSpec{Target: v1beta1.VaultSecretTarget{Name: "app", NamespaceSelector: &metav1.LabelSelector{}}},
+			Namespace: "giver", Name: "vs", UID: "uid", Generation: 1,
+			Spec: v1beta1.VaultSecretSpec{Target: v1beta1.VaultSecretTarget{Name: "app", NamespaceSelector: &metav1.LabelSelector{}}},
 		}).
 		WithInterceptorFuncs(interceptor.Funcs{
 			List: func(ctx context.Context, next client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
@@ -133,12 +133,12 @@ func newLab(t *testing.T) *lab {
 }
 
 func accepting(name, from string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{v1beta1.AcceptAnnotation: from}}}
+	return &corev1.Namespace{Name: name, Annotations: map[string]string{v1beta1.AcceptAnnotation: from}}
 }
 
 // sync lets the engine look at the resource once.
 func (l *lab) sync() error {
-	_, err := l.engine.Reconcile(l.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "giver", Name: "vs"}})
+	_, err := l.engine.Reconcile(l.Context(), reconcile.Request{Namespace: "giver", Name: "vs"})
 	return err
 }
 

@@ -93,7 +93,7 @@ func (r *rig) apiServer() client.Client {
 		r.t.Fatal(err)
 	}
 	return fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(r.resource).WithReturnManagedFields().WithObjects(
-		r.resource, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}},
+		r.resource, &corev1.Namespace{Name: "shop"},
 		&v1beta1.VaultConnection{ObjectMeta: named("default"), Spec: v1beta1.VaultConnectionSpec{Address: "http://vault.vault:8200"}},
 		&v1beta1.VaultAuth{ObjectMeta: named("default"), Spec: v1beta1.VaultAuthSpec{Kubernetes: &v1beta1.KubernetesAuth{Role: "app"}}},
 	).WithInterceptorFuncs(interceptor.Funcs{
@@ -198,10 +198,10 @@ func TestOperatorNeverLoopsWithoutItsStatus(t *testing.T) {
 // staticRole is a server with a static role whose password comes from a function, and a resource that reads it.
 func staticRole(password func() string) (*agenttest.Server, *v1beta1.VaultDynamicSecret) {
 	began := time.Now()
-	server := &agenttest.Server{Fault: agenttest.Fault{Secret: func() (int, any) {
+	server := &agenttest.Server{Secret: func() (int, any) {
 		return 200, fmt.Sprintf(`{"data":{"password":%q,"last_vault_rotation":"2000-01-01T00:00:00Z","rotation_period":86400,"ttl":%d}}`,
 			password(), 86400-int(time.Since(began).Seconds()))
-	}}}
+	}}
 	vds, _ := resourceFor(server.Fault).(*v1beta1.VaultDynamicSecret)
 	vds.Spec.AllowStaticCreds = true
 	return server, vds
@@ -266,7 +266,7 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 // A template that cannot use a certificate causes few issuances, and stays the reported cause.
 func TestThrottleKeepsTheCauseInTheStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server := &agenttest.Server{Fault: agenttest.Fault{Certificate: true, Secret: agenttest.Certificate(0, time.Hour), MaxSecrets: 10}}
+		server := &agenttest.Server{Certificate: true, Secret: agenttest.Certificate(0, time.Hour), MaxSecrets: 10}
 		pki, _ := resourceFor(server.Fault).(*v1beta1.VaultPKISecret)
 		pki.Spec.Destination.Transformation.Templates = map[string]v1beta1.Template{"a": {Text: "{{ .Secrets.nothing }}"}}
 		if newRig(t, server, pki).run(30*time.Second, true); pki.Status.Status.Status != v1beta1.ReasonTemplateError {

@@ -128,8 +128,7 @@ func (c *Client) fetchExplanation(ctx context.Context, request denial.Request) (
 // requestError is classify, and records the request in a *Refused.
 func (c *Client) requestError(capability, path string, err error) error {
 	err = classify(c.login.Address, err)
-	var refused *Refused
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*Refused](err); ok {
 		refused.Request = denial.Request{Namespace: c.vault.Namespace(), Path: path, Capability: capability}
 	}
 	return err

@@ -17,7 +17,7 @@ func TestRejectedTokensCauseFewLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &agenttest.Server{}
 		pool := vaultclient.NewPool(func(context.Context, vaultclient.Login) (string, error) { return "jwt", nil }, vaulttest.Dial(t, server))
-		login := vaultclient.Login{Server: vaultclient.Server{Address: "http://vault.vault:8200"}, Mount: "kubernetes", Role: "app"}
+		login := vaultclient.Login{Address: "http://vault.vault:8200", Mount: "kubernetes", Role: "app"}
 		for began := time.Now(); time.Since(began) < agenttest.Duration; time.Sleep(time.Second) {
 			err := pool.Do(t.Context(), login, func(context.Context, *vaultclient.Client) error {
 				return &vaultclient.Refused{Status: http.StatusForbidden, Text: "invalid token"}
@@ -37,7 +37,7 @@ func TestTokensWithFewUsesAreNotThrottled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &agenttest.Server{}
 		pool := vaultclient.NewPool(func(context.Context, vaultclient.Login) (string, error) { return "jwt", nil }, vaulttest.Dial(t, server))
-		login := vaultclient.Login{Server: vaultclient.Server{Address: "http://vault.vault:8200"}, Mount: "kubernetes", Role: "app"}
+		login := vaultclient.Login{Address: "http://vault.vault:8200", Mount: "kubernetes", Role: "app"}
 		uses := map[int]int{} // by login
 		for i := range 60 {
 			if err := pool.Do(t.Context(), login, func(context.Context, *vaultclient.Client) error {

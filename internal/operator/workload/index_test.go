@@ -57,12 +57,10 @@ func at(seconds int) metav1.Time {
 // newPod returns a ready pod of the Deployment web, whose container started three seconds after its creation.
 func newPod(spec string, created int, edits ...func(*corev1.Pod)) *corev1.Pod {
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name:              fmt.Sprint("pod-", created),
-			CreationTimestamp: at(created),
-			Labels:            map[string]string{"pod-template-hash": "5d4f"},
-		},
-		Spec: podSpec(spec),
+		Name:              fmt.Sprint("pod-", created),
+		CreationTimestamp: at(created),
+		Labels:            map[string]string{"pod-template-hash": "5d4f"},
+		Spec:              podSpec(spec),
 		Status: corev1.PodStatus{
 			StartTime: new(at(created)),
 			Conditions: []corev1.PodCondition{
@@ -114,8 +112,8 @@ func initializedAt(seconds int) func(*corev1.Pod) {
 
 func newDeployment(spec string, replicas int32) *appsv1.Deployment {
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: "web"},
-		Spec:       appsv1.DeploymentSpec{Replicas: &replicas, Template: corev1.PodTemplateSpec{Spec: podSpec(spec)}},
+		Name: "web",
+		Spec: appsv1.DeploymentSpec{Replicas: &replicas, Template: corev1.PodTemplateSpec{Spec: podSpec(spec)}},
 	}
 }
 
@@ -125,7 +123,7 @@ func TestFind(t *testing.T) {
 	rolling.Generation = 2
 	paused := rolling.DeepCopy()
 	paused.Spec.Paused = true
-	cronJob := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Name: "report"}}
+	cronJob := &batchv1.CronJob{Name: "report"}
 	cronJob.Spec.JobTemplate.Spec.Template.Spec = podSpec(variable)
 	run := ownedBy("Job", "report-31557600")
 

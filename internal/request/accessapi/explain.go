@@ -35,7 +35,7 @@ func explainSelf(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	}
 
 	h := &holder{
-		Holder:   accessreport.Holder{Kind: accessreport.Token},
+		Kind:     accessreport.Token,
 		policies: c.Token.Policies,
 		caller:   c.Identity,
 		token:    c.Token,

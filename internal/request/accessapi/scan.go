@@ -18,7 +18,10 @@ type visitor func(*holder) error
 
 func (s *scope) newHolder(kind, name, path string, policies []string) *holder {
 	return &holder{
-		Holder:      accessreport.Holder{Kind: kind, Name: name, Path: path, Namespace: s.Here.Path},
+		Kind:        kind,
+		Name:        name,
+		Path:        path,
+		Namespace:   s.Here.Path,
 		ownPolicies: policies,
 		policies:    policies,
 	}

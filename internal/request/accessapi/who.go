@@ -30,9 +30,11 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	}
 
 	report := whoReport{
-		Who:    accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}},
-		limit:  limit,
-		tokens: tokenGroups{},
+		Request: q.report,
+		Open:    q.needsNoPolicy(),
+		Grants:  []accessreport.Grant{},
+		limit:   limit,
+		tokens:  tokenGroups{},
 	}
 	report.Omissions = append(q.omissions(), omitsTokens, omitsIndirect)
 	if q.Deniable() {

@@ -47,8 +47,8 @@ func (c customTokens) createUnderHash() string {
 		c.T.Fatal(err)
 	}
 	issuer, _ := table.Find("auth/token/")
-	spec := token.Spec{Raw: "deployer", Path: "auth/token/create", Mount: engine.Mount{UUID: issuer.UUID, DefaultTTL: time.Minute, MaxTTL: time.Hour}}
-	spec.Policies = []string{"all"}
+	spec := token.Spec{Raw: "deployer", Path: "auth/token/create", Mount: engine.Mount{UUID: issuer.UUID, DefaultTTL: time.Minute, MaxTTL: time.Hour},
+		Policies: []string{"all"}}
 	t, raw, _, err := tokens.Issue(ctx, tx, spec)
 	if err != nil || t.ID != tokens.IDOf(raw) || tx.Commit(ctx) != nil {
 		c.T.Fatalf("%+v, %v", t, err)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/engine"
-	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/request/loadedsnapshot"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -69,13 +68,13 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 		return nil, err
 	}
 
-	old := visit{Call: call.Call{
+	old := visit{
 		Tx:        storage.Begin(loadedsnapshot.Subtree(snapshot, prefix, v.Mount.Prefix)),
 		Place:     v.Place,
 		Namespace: v.Namespace,
 		Mount:     v.Mount,
 		Token:     v.Token,
-	}}
+	}
 	req := &engine.Request{
 		Operation: engine.Read,
 		Path:      path,

@@ -19,7 +19,7 @@ func targetOf(v *visit, op engine.Operation) call.Target {
 
 // Target implements call.Places. It routes with the same steps as admit.
 func (*places) Target(ctx context.Context, in *call.Place, op engine.Operation, path string) (call.Target, error) {
-	v := &visit{Call: call.Call{Place: *in}, req: &Request{Operation: op}, path: path}
+	v := &visit{Place: *in, req: &Request{Operation: op}, path: path}
 	switch op {
 	case engine.Subscribe: // events are not routed
 		return call.Target{Operation: op, Path: path, Canonical: path}, nil

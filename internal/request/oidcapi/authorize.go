@@ -151,18 +151,16 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	code := rand.Text() + rand.Text()
 	expires := time.Now().Add(codeTTL).Unix()
 	rec := authCode{
-		grant: grant{
-			Provider:   req.Data.String("name"),
-			ProviderID: p.ID,
-			ClientID:   app.ID,
-			Entity:     user.Entity.ID,
-			Scopes:     p.grantedScopes(in.Scope),
-		},
-		Redirect:  in.RedirectURI,
-		Nonce:     in.Nonce,
-		Challenge: in.s256Challenge(),
-		AuthTime:  authTime,
-		Expires:   expires,
+		Provider:   req.Data.String("name"),
+		ProviderID: p.ID,
+		ClientID:   app.ID,
+		Entity:     user.Entity.ID,
+		Scopes:     p.grantedScopes(in.Scope),
+		Redirect:   in.RedirectURI,
+		Nonce:      in.Nonce,
+		Challenge:  in.s256Challenge(),
+		AuthTime:   authTime,
+		Expires:    expires,
 	}
 	if err := storage.PutJSON(req.Storage, codePrefix+hashSecret(code), rec); err != nil {
 		return nil, err
@@ -251,7 +249,7 @@ func (in *authRequest) s256Challenge() string {
 // grantedScopes returns the requested scopes that the provider supports. Other scopes are ignored, as the standard specifies.
 func (p *provider) grantedScopes(scope string) []string {
 	var out []string
-	for _, s := range strings.Fields(scope) {
+	for s := range strings.FieldsSeq(scope) {
 		if slices.Contains(p.Scopes, s) && !slices.Contains(out, s) {
 			out = append(out, s)
 		}

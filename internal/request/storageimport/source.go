@@ -259,8 +259,10 @@ func (r *source) readNamespaces() error {
 			}
 
 			child.adopted = &namespace.Adopted{
-				Namespace: namespace.Namespace{ID: n.ID, Path: path},
-				Record:    namespace.Record{UUID: n.UUID, CustomMetadata: n.CustomMetadata},
+				ID:             n.ID,
+				Path:           path,
+				UUID:           n.UUID,
+				CustomMetadata: n.CustomMetadata,
 			}
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))

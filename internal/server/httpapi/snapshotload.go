@@ -24,7 +24,7 @@ func (h *Handler) loadSnapshot(x *exchange, session node.Session) error {
 		return err
 	}
 
-	h.respond(x.w, x.id, &gateway.Response{Response: engine.Response{Data: status}, MountType: "system"})
+	h.respond(x.w, x.id, &gateway.Response{Data: status, MountType: "system"})
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -92,13 +93,13 @@ func TestCredentialSources(t *testing.T) {
 		{"the EC2 instance's role", map[string]string{"AWS_EC2_METADATA_DISABLED": "false", "AWS_EC2_METADATA_SERVICE_ENDPOINT": mock.url}},
 	}
 	var envs []map[string]string
-	for i := len(sources) - 1; i >= 0; i-- { // each source takes precedence over those already set
-		envs = append(envs, sources[i].env)
+	for _, source := range slices.Backward(sources) { // each source takes precedence over those already set
+		envs = append(envs, source.env)
 		b := withEnv(t, server.Access, envs...)
 		_, err := b.Probe(t.Context())
 		wantError(t, err, nil, "")
 		server.Inject(s3test.Fault{Action: s3test.Refuse, Status: 401, Times: 1})
-		wantError(t, b.Delete(t.Context(), "key"), bucket.ErrCredentials, "from "+sources[i].name)
+		wantError(t, b.Delete(t.Context(), "key"), bucket.ErrCredentials, "from "+source.name)
 	}
 	c := server.Config("")
 	c.Getenv = s3test.Getenv(sources[0].env)

@@ -36,11 +36,11 @@ func (n *Node) Transfer(ctx context.Context, to raft.Server) error {
 
 	failed := make(chan error, 1)
 	go func() { // exits within the transport's timeout
-		req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
+		req := &raft.TimeoutNowRequest{
 			ProtocolVersion: raft.ProtocolVersionMax,
 			ID:              []byte(n.id),
 			Addr:            []byte(encodeTerm(term)),
-		}}
+		}
 		if err := n.transport.Transport.TimeoutNow(to.ID, to.Address, req, new(raft.TimeoutNowResponse)); err != nil {
 			failed <- err
 		}

@@ -91,7 +91,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 		return nil, fmt.Errorf("foreign: receive snapshot: %w", err)
 	}
 
-	s := &Snapshot{recordFile: recordFile{file: file}}
+	s := &Snapshot{file: file}
 	sums, declared, err := s.readArchive(tar.NewReader(gz))
 	if err != nil {
 		return s, err

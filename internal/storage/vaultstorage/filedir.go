@@ -16,7 +16,7 @@ import (
 type fileDir string
 
 func readFileDir(dir string) (*Dir, error) {
-	d := &Dir{Info: Info{Kind: File}, backend: fileDir(dir)}
+	d := &Dir{Kind: File, backend: fileDir(dir)}
 	if err := d.loadInfo(); err != nil {
 		return nil, err
 	}

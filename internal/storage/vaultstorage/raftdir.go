@@ -29,7 +29,7 @@ type raftDir struct {
 
 func readRaftDir(statePath string) (*Dir, error) {
 	r := &raftDir{}
-	d := &Dir{Info: Info{Kind: Raft}, backend: r}
+	d := &Dir{Kind: Raft, backend: r}
 
 	if err := r.load(statePath, &d.Info); err != nil {
 		r.close()

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -53,7 +52,8 @@ func (b *bench) createPlainSecrets(ctx context.Context, namespace string, count 
 
 	for i := range count {
 		secret := &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprint("app-", i)},
+			Namespace:  namespace,
+			Name:       fmt.Sprint("app-", i),
 			StringData: map[string]string{"password": rand.Text()},
 		}
 		if err := b.stage.Kube.Create(ctx, secret, client.FieldOwner("kubectl-create")); err != nil {

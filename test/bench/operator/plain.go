@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // writers is how many plain Secrets are written at a time: as many as the operator works on.
@@ -22,8 +21,9 @@ func (b *bench) plain(ctx context.Context) error {
 	began := time.Now()
 	if err := each(ctx, b.secrets, writers, func(ctx context.Context, i int) error {
 		return b.stage.Kube.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: b.namespace(i), Name: "plain-" + b.name(i)},
-			Data:       map[string][]byte{"username": []byte("app"), "password": fmt.Appendf(nil, "first-%d", i)},
+			Namespace: b.namespace(i),
+			Name:      "plain-" + b.name(i),
+			Data:      map[string][]byte{"username": []byte("app"), "password": fmt.Appendf(nil, "first-%d", i)},
 		})
 	}); err != nil {
 		return err

@@ -51,7 +51,8 @@ func (b *bench) createDeployment(ctx context.Context, i int) error {
 	labels := map[string]string{"app": name}
 	spec := corev1.PodSpec{Containers: []corev1.Container{container}}
 	deployment := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Namespace: namespace,
+		Name:      name,
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: spec},
@@ -63,8 +64,11 @@ func (b *bench) createDeployment(ctx context.Context, i int) error {
 
 	owner := metav1.NewControllerRef(deployment, appsv1.SchemeGroupVersion.WithKind("Deployment"))
 	return b.stage.Kube.Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: labels, OwnerReferences: []metav1.OwnerReference{*owner}},
-		Spec:       spec,
+		Namespace:       namespace,
+		Name:            name,
+		Labels:          labels,
+		OwnerReferences: []metav1.OwnerReference{*owner},
+		Spec:            spec,
 	})
 }
 

@@ -90,8 +90,8 @@ func testKey(seed int) *rsa.PrivateKey {
 	}
 	totient := new(big.Int).Mul(new(big.Int).Sub(primes[0], one), new(big.Int).Sub(primes[1], one))
 	key := &rsa.PrivateKey{
-		PublicKey: rsa.PublicKey{N: new(big.Int).Mul(primes[0], primes[1]), E: 65537},
-		D:         new(big.Int).ModInverse(e, totient), Primes: primes,
+		N: new(big.Int).Mul(primes[0], primes[1]), E: 65537,
+		D: new(big.Int).ModInverse(e, totient), Primes: primes,
 	}
 	key.Precompute()
 	testKeys.Store(seed, key)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"cloud.google.com/go/compute/metadata"
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
@@ -32,7 +31,7 @@ func TestLibrariesStayOnLoopback(t *testing.T) {
 	client := &http.Client{Transport: seen}
 	imds.New(imds.Options{HTTPClient: client}).GetRegion(t.Context(), nil)
 	metadata.NewClient(client).GetWithContext(t.Context(), "instance/id")
-	azure, err := azidentity.NewManagedIdentityCredential(&azidentity.ManagedIdentityCredentialOptions{ClientOptions: azcore.ClientOptions{Transport: client}})
+	azure, err := azidentity.NewManagedIdentityCredential(&azidentity.ManagedIdentityCredentialOptions{Transport: client})
 	if err != nil {
 		t.Fatal(err)
 	}

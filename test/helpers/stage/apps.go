@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
@@ -33,8 +32,9 @@ func (s *Stage) StartOperatorWithAppsRole(ctx context.Context) error {
 			"token_no_default_policy":          true,
 		}),
 		s.Kube.Create(ctx, &v1beta1.VaultConnection{
-			ObjectMeta: metav1.ObjectMeta{Namespace: home, Name: "default"},
-			Spec:       v1beta1.VaultConnectionSpec{Address: "http://" + ServerName},
+			Namespace: home,
+			Name:      "default",
+			Spec:      v1beta1.VaultConnectionSpec{Address: "http://" + ServerName},
 		}),
 	)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *Stage) appsPolicy(ctx context.Context) (string, error) {
 
 // Namespace creates a namespace, and waits for its default service account.
 func (s *Stage) Namespace(ctx context.Context, name string) error {
-	if err := s.Kube.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+	if err := s.Kube.Create(ctx, &corev1.Namespace{Name: name}); err != nil {
 		return err
 	}
 	return s.Plane.WaitServiceAccount(ctx, name, "default")

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -36,8 +35,8 @@ func testServerAccount(t *testing.T, cp *kubetest.ControlPlane, kubeVersion stri
 
 	newPod := func(name string) *corev1.Pod {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: space, Labels: map[string]string{"component": "server"}},
-			Spec:       corev1.PodSpec{ServiceAccountName: "vault", Containers: []corev1.Container{{Name: "vault", Image: "strongroom"}}},
+			Name: name, Namespace: space, Labels: map[string]string{"component": "server"},
+			Spec: corev1.PodSpec{ServiceAccountName: "vault", Containers: []corev1.Container{{Name: "vault", Image: "strongroom"}}},
 		}
 	}
 	for _, name := range []string{"vault-0", "vault-tls-0"} {

@@ -94,7 +94,7 @@ func (p *pods) storeDaemons(t *testing.T, manifest, program string) string {
 	c.Command = []string{"sh", "-ec", `mkdir /tmp/bin; busybox --install -s /tmp/bin; PATH=/tmp/bin exec /program/secrets-store-csi-driver "$@"`, "sh"}
 	c.Args = append(c.Args, "--enable-secret-rotation=true", "--rotation-poll-interval=1s")
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "program", MountPath: "/program"})
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "program", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: program}}})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "program", HostPath: &corev1.HostPathVolumeSource{Path: program}})
 	text, err := yaml.Marshal(set)
 	if err != nil {
 		t.Fatal(err)

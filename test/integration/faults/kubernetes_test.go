@@ -46,7 +46,7 @@ func startKubernetes(t *testing.T, _ *suite) service {
 func (k kubernetes) mount(tr *trial) accounts {
 	meta := metav1.ObjectMeta{Namespace: tr.name, Name: "engine"}
 	account, token := &corev1.ServiceAccount{ObjectMeta: meta}, &authenticationv1.TokenRequest{}
-	must(tr.T, k.Create(tr.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: tr.name}}))
+	must(tr.T, k.Create(tr.Context(), &corev1.Namespace{Name: tr.name}))
 	must(tr.T, k.Create(tr.Context(), account))
 	must(tr.T, k.SubResource("token").Create(tr.Context(), account, token))
 	allow := func(yes bool) {
@@ -90,7 +90,7 @@ func (k kubernetes) listPods(tr *trial, token string) error {
 // generated returns the objects that the engine has created.
 func (k kubernetes) generated(tr *trial) (names []string) {
 	for _, kind := range [][2]string{{"v1", "ServiceAccount"}, {"rbac.authorization.k8s.io/v1", "Role"}, {"rbac.authorization.k8s.io/v1", "RoleBinding"}} {
-		list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: kind[0], Kind: kind[1] + "List"}}
+		list := &metav1.PartialObjectMetadataList{APIVersion: kind[0], Kind: kind[1] + "List"}
 		must(tr.T, k.List(tr.Context(), list, client.InNamespace(tr.name), client.HasLabels{"strongroom/lease"}))
 		for _, item := range list.Items {
 			names = append(names, kind[1]+"/"+item.Name)

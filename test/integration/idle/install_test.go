@@ -173,7 +173,7 @@ func createResources(t *testing.T, s *stage.Stage) {
 			s.Put(ctx, namespace+"/"+name, map[string]any{"password": "unchanging"}),
 			s.VaultSecret(ctx, namespace, name),
 			s.Kube.Create(ctx, &v1beta1.VaultStaticSecret{
-				ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: polled},
+				Namespace: namespace, Name: polled,
 				Spec: v1beta1.VaultStaticSecretSpec{
 					VaultAuthRef: "auth",
 					Mount:        "secret",

@@ -80,7 +80,7 @@ type runLog struct {
 }
 
 func newOwner(t *testing.T, s *site, setup setup) *owner {
-	o := &owner{t: t, site: s, setup: setup, retired: map[string]bool{}, runLog: runLog{started: time.Now()}}
+	o := &owner{t: t, site: s, setup: setup, retired: map[string]bool{}, started: time.Now()}
 	o.writtenBefore = map[int][]string{}
 	for range setup.Nodes {
 		o.nodes = append(o.nodes, s.newNode())

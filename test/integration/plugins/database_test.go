@@ -4,6 +4,7 @@ package plugins
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -48,9 +49,7 @@ func mountSampleDB(t *testing.T, s *server, p sample, config object) sampleDB {
 
 func (d sampleDB) connection(more object) object {
 	config := object{"plugin_name": d.name, "dir": d.dir, "username": "admin", "password": rootPassword, "allowed_roles": "*"}
-	for name, value := range more {
-		config[name] = value
-	}
+	maps.Copy(config, more)
 	return config
 }
 

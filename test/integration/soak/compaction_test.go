@@ -133,7 +133,7 @@ func (w *world) settled(t *testing.T) {
 // ConfigMap until the row of its first revision is gone from the database.
 func (w *world) compact(t *testing.T) {
 	t.Helper()
-	filler := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", GenerateName: "filler-"}}
+	filler := &corev1.ConfigMap{Namespace: "default", GenerateName: "filler-"}
 	if err := w.Kube.Create(t.Context(), filler); err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -149,9 +150,7 @@ func (t *tape) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		t.requests = append(t.requests, t.book.record(r, body, resp.StatusCode, answer))
 	}
 	t.mu.Unlock()
-	for name, values := range resp.Header {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), resp.Header)
 	w.WriteHeader(resp.StatusCode)
 	_, _ = w.Write(answer)
 }

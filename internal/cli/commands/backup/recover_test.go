@@ -36,7 +36,7 @@ func TestRecoverWritesNothingToAServerWithoutRecovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := recoverOptions{snapshotID: "id", dryRun: true}
-	c := &cli.Call{Screen: cli.Screen{Options: &cli.Options{Format: "table"}}, Args: []string{"kv/a"}, Flags: new(flag.FlagSet)}
+	c := &cli.Call{Options: &cli.Options{Format: "table"}, Args: []string{"kv/a"}, Flags: new(flag.FlagSet)}
 	c.Stdout = io.Discard
 	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "cannot recover") {
 		t.Errorf("got %v", err)
@@ -72,7 +72,7 @@ func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, c := recoverOptions{snapshotID: "id"}, &cli.Call{Screen: cli.Screen{Options: &cli.Options{}}, Flags: new(flag.FlagSet)}
+	o, c := recoverOptions{snapshotID: "id"}, &cli.Call{Options: &cli.Options{}, Flags: new(flag.FlagSet)}
 	_, listErr := o.listBelow(t.Context(), c, client, cli.KVPath{Key: "kv"})
 	for _, err := range []error{listErr, o.checkServer(t.Context(), c, client)} {
 		if err == nil || strings.Contains(err.Error(), "nothing was") {

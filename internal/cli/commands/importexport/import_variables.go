@@ -16,7 +16,7 @@ func oldServerVariable(name string) string { return strings.Replace(name, "VAULT
 
 // isExported reports whether the ordinary variables describe the old server, as when -context selects the new one.
 func (o *oldServer) isExported(sys cli.IO) bool {
-	saved := cli.SavedContext{ContextServer: cli.ContextServer{Address: o.address}}
+	saved := cli.SavedContext{Address: o.address}
 	return cli.BaseURL(sys.Env(api.EnvVaultAddress)) != "" && sys.AddressOverride(saved) == ""
 }
 

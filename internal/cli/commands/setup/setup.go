@@ -225,7 +225,7 @@ func (s *clusterSetup) initialize(ctx context.Context) error {
 	shielded, release := s.Shield(ctx) // an interrupt would leave nobody able to log in
 	defer release()
 
-	request := &sysapi.InitRequest{InitRequest: api.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}}
+	request := &sysapi.InitRequest{RecoveryShares: 5, RecoveryThreshold: 3}
 	keys, err := sysapi.PostInit(shielded, s.client, request)
 	if err != nil {
 		return cli.APIError("Error initializing", err)

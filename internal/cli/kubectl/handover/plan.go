@@ -97,7 +97,7 @@ func (r *adoptRun) planFromCluster(secret *corev1.Secret, facts *survey) *adopti
 		a.verdict = refuseTooLarge(secret)
 	}
 	if a.outcome != proceed {
-		a.secret = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: secret.Namespace, Name: secret.Name}}
+		a.secret = &corev1.Secret{Namespace: secret.Namespace, Name: secret.Name}
 		return a
 	}
 

@@ -47,10 +47,11 @@ func (d *Device) CreatePasskey(t testing.TB, options map[string]any) string {
 		t.Fatal(err)
 	}
 	public, err := webauthncbor.Marshal(webauthncose.EC2PublicKeyData{
-		PublicKeyData: webauthncose.PublicKeyData{KeyType: int64(webauthncose.EllipticKey), Algorithm: int64(webauthncose.AlgES256)},
-		Curve:         int64(webauthncose.P256),
-		XCoord:        point[1:33],
-		YCoord:        point[33:],
+		KeyType:   int64(webauthncose.EllipticKey),
+		Algorithm: int64(webauthncose.AlgES256),
+		Curve:     int64(webauthncose.P256),
+		XCoord:    point[1:33],
+		YCoord:    point[33:],
 	})
 	if err != nil {
 		t.Fatal(err)

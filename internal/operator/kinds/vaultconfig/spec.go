@@ -67,10 +67,10 @@ func desiredPolicy(policy *v1beta1.VaultPolicy) (desiredState, error) {
 	}
 
 	name, err := serverconfig.CleanPath(cmp.Or(policy.Spec.Name, policy.Name))
-	return desiredState{Spec: serverconfig.Spec{
+	return desiredState{
 		Path:   serverconfig.PolicyPrefix + strings.ToLower(name),
 		Values: serverconfig.Values{"policy": cmp.Or(policy.Spec.HCL, policyText(policy.Spec.Rules))},
-	}}, err
+	}, err
 }
 
 func desiredConfig(config *v1beta1.VaultConfig) (desiredState, error) {

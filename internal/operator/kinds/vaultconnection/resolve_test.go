@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -13,7 +12,7 @@ import (
 )
 
 func TestWithServerTLS(t *testing.T) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "vault", Name: "tls"}, Data: map[string][]byte{caKey: []byte("CA")}}
+	secret := &corev1.Secret{Namespace: "vault", Name: "tls", Data: map[string][]byte{caKey: []byte("CA")}}
 	r := Resolver{Live: fake.NewFakeClient(secret), ServerTLS: client.ObjectKeyFromObject(secret)}
 	type server = vaultclient.Server
 	for _, c := range []struct{ given, want server }{

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -79,9 +80,7 @@ func (c *Client) post(ctx context.Context, url string, token *Token, body []byte
 	if err != nil {
 		return err
 	}
-	for name, values := range token.Header {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, token.Header)
 	req.Header.Set("Authorization", "Bearer "+token.Value)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "strongroom")

@@ -22,7 +22,7 @@ func checkAuditKeys(ctx context.Context, r *run) {
 	}
 
 	for _, list := range lists {
-		for _, key := range strings.Fields(list.public) {
+		for key := range strings.FieldsSeq(list.public) {
 			if !slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
 				r.report(Informational, r.tunePath(),
 					"Audit logs hide the field %s, which is not secret. To see its value, add the field to %s.", key, list.name)
