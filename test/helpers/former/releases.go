@@ -7,16 +7,6 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
-// Releases returns the commits of all releases, oldest first.
-func Releases() []string {
-	return []string{"ca12fa1bb"}
-}
-
-var (
-	// First is the oldest release. Tests use it for a member that lacks later features.
-	First = Releases()[0]
-)
-
 // Commit is the release that users upgrade from.
 const Commit = "ca12fa1bb"
 
