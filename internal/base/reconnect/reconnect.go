@@ -1,7 +1,7 @@
 // Package reconnect provides an HTTP transport that drops its connection to a sealed server.
 //
 // A Kubernetes Service or a TCP load balancer picks a server for each connection. A client that keeps its connection to a sealed server
-// therefore never reaches the unsealed ones. A sealed Strongroom closes the connection itself, but earlier releases do not, so all our
+// therefore never reaches the unsealed ones. A sealed Strongroom closes the connection itself, but Vault does not, so all our
 // clients use this transport.
 package reconnect
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// Service picks a pod for each connection. Its first connections lead to a sealed server that, like earlier releases,
+// Service picks a pod for each connection. Its first connections lead to a sealed server that, like Vault,
 // never closes a connection. All others lead to an unsealed server.
 type Service struct {
 	*httptest.Server
