@@ -50,7 +50,7 @@ RACE_SUITE = $(filter-out $(RACE_CORE) ./internal/engine% ./internal/operator% .
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
 # Includes untracked files, and leaves out deleted ones.
-GO_FILES = $(wildcard $(shell git ls-files --cached --others --exclude-standard '*.go'))
+GOFMT = git ls-files --cached --others --exclude-standard '*.go' | grep -vxF "$$(git ls-files --deleted)" | xargs gofmt -l
 
 help: ## list these targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
@@ -156,7 +156,7 @@ e2e: ## install on real pods as the guides say, then break nodes and volumes; ne
 	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration,pods -count=1 -timeout 40m -v -run 'TestInstall|TestSingleNode|TestPods|TestGitOps' ./test/integration/e2e
 
 vet:
-	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
+	@unformatted=$$($(GOFMT)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
 	go vet ./...
 
 lint: lint-go lint-ui ## run gofmt, vet, go fix and staticcheck on all Go code, and the web UI's type check, linter and unit tests
@@ -178,7 +178,7 @@ generated: ## regenerate ui/dist and the output of make generate, and fail if th
 	@.ci/unchanged $(MAKE) --no-print-directory generate licences ui/dist/app
 
 fmt: ## format the Go code
-	@gofmt -l -w $(GO_FILES)
+	@$(GOFMT) -w
 
 fix: ## apply the changes of go fix that make lint asks for
 	.ci/gofix $(ALL_TAGS) | git apply --allow-empty
