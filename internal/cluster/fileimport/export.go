@@ -62,6 +62,7 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 		return err
 	}
 
+	tree := namespace.TreeRecords{}
 	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
 		if !exportfile.IncludesKey(key) {
 			return nil
@@ -72,6 +73,17 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients exportfi
 			return err
 		}
 		defer clear(value)
+
+		// The format has the namespace tree as one record. Keys are sorted, so its log comes first.
+		isTree := tree.Add(key, value)
+		if key == namespace.Key {
+			value, err = tree.SingleValue()
+			if err != nil {
+				return err
+			}
+		} else if isTree {
+			return nil
+		}
 
 		owner := mounts[mountUUIDOf(key)]
 		return out.Put(key, value, owner.path, owner.engineType, s.readableValue(owner.engineType, key, value))

@@ -62,14 +62,14 @@ type exportImporter struct {
 
 // planExport reads the namespaces and mount tables, and checks that they do not conflict with this cluster.
 func (p *exportImporter) planExport(ctx context.Context, from Records) error {
-	treeRecords := namespace.TreeRecords{}
+	var tree struct{ Namespaces []namespace.Namespace }
 	records := map[string]namespace.Record{}
 	tables := map[string]mount.Table{}
 	err := from(func(key string, value []byte) error {
-		treeRecords.Add(key, value)
-
 		nsID, rest, _ := strings.Cut(strings.TrimPrefix(key, "ns/"), "/")
 		switch {
+		case key == namespace.Key:
+			return decodeExported(key, value, &tree)
 		case strings.HasPrefix(key, recordPrefix):
 			var r namespace.Record
 			if err := decodeExported(key, value, &r); err != nil {
@@ -91,14 +91,9 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 		return err
 	}
 
-	tree, err := treeRecords.Namespaces()
-	if err != nil {
-		return engine.Invalidf("the record %q in the export is malformed", namespace.Key)
-	}
-
 	p.namespaces = []*oldNamespace{{id: p.dest.ID, path: p.dest.Path, isMovedRoot: true}}
 	oldTables := map[*oldNamespace]mount.Table{p.namespaces[0]: tables[namespace.RootID]}
-	for _, n := range tree {
+	for _, n := range tree.Namespaces {
 		if n.Root() || n.Deleting {
 			continue
 		}

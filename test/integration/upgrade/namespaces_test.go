@@ -96,6 +96,11 @@ func TestNamespacesInSnapshotsAndExports(t *testing.T) {
 		empty.vault("operator import", export)
 		empty.Keys.Root, empty.count = c.Keys.Root, c.count
 		poll.Within(t, poll.Timeout, empty.check)
+
+		tenant := newMixedCluster(t, binary)
+		tenant.vault("namespace create team")
+		tenant.vault("operator import -namespace=team", export)
+		tenant.vault("read team/n298/sys/mounts")
 	}
 
 	used := &namespaceCluster{mixedCluster: newMixedCluster(t, current)}
