@@ -15,9 +15,6 @@ import (
 
 const byteOrderMark = "\ufeff" // the byte-order mark, in UTF-8
 
-// ErrNotUTF8 is the error for text in a legacy encoding.
-var ErrNotUTF8 = errors.New("not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)")
-
 // Decode converts UTF-8, or UTF-16 with a byte-order mark, to UTF-8 without the mark. It refuses anything else, and NUL bytes.
 // Errors locate invalid input without quoting it.
 func Decode(content []byte) (string, error) {
@@ -32,7 +29,8 @@ func Decode(content []byte) (string, error) {
 		return "", errors.New("the input has NUL bytes, so it is binary, or UTF-16 without a byte-order mark: save text as UTF-8")
 	}
 	if !utf8.ValidString(text) {
-		return "", fmt.Errorf("line %d is %w", lastLineNumber(validPrefix(text)), ErrNotUTF8)
+		return "", fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)",
+			lastLineNumber(validPrefix(text)))
 	}
 	if wasUTF16 := !utf8.Valid(content); wasUTF16 {
 		if err := checkUnrepaired(text, content); err != nil {

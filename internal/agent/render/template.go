@@ -1,6 +1,7 @@
 package render
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -86,11 +87,13 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 	}
 
 	text, err := usertext.Decode(content)
-	if errors.Is(err, usertext.ErrNotUTF8) {
-		return content, nil
-	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		hasUTF16Mark := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
+		hasUTF16Action := bytes.Contains(content, []byte("{\x00{")) // it would be copied instead of rendered
+		if hasUTF16Mark || hasUTF16Action {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		return content, nil
 	}
 
 	if utf8.Valid(content) && p.Variable == "" {
