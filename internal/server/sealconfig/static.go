@@ -79,8 +79,8 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 
 	key := decodeKey(text)
 	if key == nil {
-		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file: "+
-			"generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
+		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file. "+
+			"Save a text file as UTF-8. Never replace a key that a cluster uses. For a new seal, generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
 	}
 	return &seal.StaticKey{ID: id, Key: key}, nil
 }
