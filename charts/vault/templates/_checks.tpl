@@ -47,7 +47,11 @@
 
 {{- if and (include "vault.runs" .) (not .Values.recommended) -}}
   {{- if include "vault.serviceDiscovery" . }}{{ $paths = append $paths "server.serviceAccount.serviceDiscovery.enabled" }}{{ end -}}
-  {{- if $server.tls.enabled }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}
+  {{- if has $server.service.type (list "NodePort" "LoadBalancer") }}{{ $paths = append $paths "server.service.enabled" }}{{ end -}}
+
+  {{- /* The values that --reuse-values takes from HashiCorp's chart lack this section's defaults. */ -}}
+  {{- $hasTLSDefaults := ((.Values.defaultsRestored.given.server).tls).renewSchedule -}}
+  {{- if and $server.tls.enabled $hasTLSDefaults }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}
 {{- end -}}
 
 {{- /* The default configuration would add its own listener and storage to the user's file. */ -}}
