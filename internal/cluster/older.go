@@ -7,7 +7,7 @@ import (
 )
 
 // ErrOlderPeer means that the other node runs a release from which a cluster cannot upgrade node by node.
-var ErrOlderPeer = errors.New("it runs a release older than ca12fa1bb: upgrade through ca12fa1bb, or stop all nodes and upgrade them together")
+var ErrOlderPeer = errors.New("that node runs a release older than ca12fa1bb: upgrade through ca12fa1bb, or stop all nodes and upgrade them together")
 
 // detectOlderPeer makes a client's handshake set isOlder. No message names a node's release, but only the older ones list
 // their CAs when they request the client's certificate.
@@ -26,7 +26,7 @@ func (l *Listener) recordRelease(id string, isOlder bool) error {
 	}
 
 	if _, wasKnown := l.older.Swap(id, true); !wasKnown {
-		l.cfg.Logger.Error("cluster: refusing a node", "node_id", id, "error", ErrOlderPeer)
+		l.cfg.Logger.Error("refusing a node", "node_id", id, "error", ErrOlderPeer)
 		l.closeRaftConnections(id)
 	}
 	return olderPeerError(id)

@@ -283,8 +283,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 			return err
 		}
 	}
-	hasMajority, err := n.refuseOlderPeers()
-	if err != nil {
+	if err := n.refuseOlderPeers(); err != nil {
 		return err
 	}
 	waits, err := n.InPlace.Start()
@@ -295,7 +294,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.Joiner.AwaitInvitation)
 	}
 	n.Go(func(ctx context.Context) {
-		n.delayUnseal(ctx, hasMajority)
+		n.delayUnseal(ctx)
 		n.Unsealer.Run(ctx)
 	})
 	if !waits {

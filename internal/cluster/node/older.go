@@ -15,74 +15,90 @@ import (
 // maxUnsealDelay is bounded, because a StatefulSet with OrderedReady starts no second pod until the first is unsealed.
 const maxUnsealDelay = time.Minute
 
-// refuseOlderPeers stops a node that was upgraded too far, so that a rollout stops before it takes the older nodes' quorum.
-// It closes the channel once the node has reached a majority. From then on, the cluster port refuses an older node, and this
-// one keeps running.
-func (n *Node) refuseOlderPeers() (<-chan struct{}, error) {
-	hasMajority, err := n.checkPeerReleases(n.ctx)
-	if err != nil {
-		return nil, err
+// refuseOlderPeers stops a node that was upgraded while a voter is older, so that a rollout stops before it takes the quorum.
+// The first check comes before the node can unseal or become ready. The checks continue until all voters have responded.
+func (n *Node) refuseOlderPeers() error {
+	isDone, err := n.checkPeerReleases(n.ctx)
+	if isDone {
+		return err
 	}
 
-	reached := make(chan struct{})
 	n.Go(func(ctx context.Context) {
-		for !hasMajority && timing.Sleep(ctx, time.Second) {
-			var err error
-			hasMajority, err = n.checkPeerReleases(ctx)
+		for timing.Sleep(ctx, time.Second) {
+			isDone, err := n.checkPeerReleases(ctx)
 			if err != nil {
 				n.Fail(err)
+			}
+			if isDone {
 				return
 			}
 		}
-		close(reached)
 	})
-	return reached, nil
+	return nil
 }
 
-// delayUnseal waits for a majority if an older release was active last. A new pod may not reach its peers at once, and would
-// pass its readiness probe if it unsealed itself meanwhile.
-func (n *Node) delayUnseal(ctx context.Context, hasMajority <-chan struct{}) {
-	if m := n.Member(); m == nil || !m.WasLedByOlderRelease(ctx) {
-		return
-	}
-
-	select {
-	case <-hasMajority:
-	case <-time.After(maxUnsealDelay):
-	case <-ctx.Done():
-	}
-}
-
-// checkPeerReleases reports whether this node reaches a majority of the voters. If not, it fails if one of them is older.
-func (n *Node) checkPeerReleases(ctx context.Context) (hasMajority bool, err error) {
+// checkPeerReleases fails if a voter is older, unless this release has been active. The cluster then depends on this node,
+// and the cluster port alone keeps the older one out.
+func (n *Node) checkPeerReleases(ctx context.Context) (isDone bool, err error) {
 	m := n.Member()
 	if m == nil {
 		return false, nil
 	}
-
-	errs := n.pingVoters(ctx, m)
-	reached := 0
-	for _, err := range errs {
-		if err == nil {
-			reached++
-		}
-	}
-	if 2*reached > len(errs) {
+	if last, _ := m.LastLeader(ctx); last.RefusesOlder {
 		return true, nil
 	}
 
-	for id, err := range errs {
+	voters := n.pingVoters(ctx, m)
+	for id, err := range voters {
 		if errors.Is(err, cluster.ErrOlderPeer) {
-			return false, fmt.Errorf("this node cannot run beside node %q, because %w. See docs/operations/upgrade-notes.md",
-				id, cluster.ErrOlderPeer)
+			return true, fmt.Errorf("this node cannot run beside node %q: %w. See docs/operations/upgrade-notes.md", id, cluster.ErrOlderPeer)
 		}
 	}
-	return false, nil
+
+	hasJoined := len(voters) > 0
+	return hasJoined && voters.reached() == len(voters), nil
 }
 
-// pingVoters returns the result of a request to each voter, by ID. That of this node is nil.
-func (n *Node) pingVoters(ctx context.Context, m *member.Member) map[string]error {
-	errs := map[string]error{}
+// delayUnseal waits for a majority if an older release was active last. A new pod may not reach its peers at once, and would
+// pass its readiness probe if it unsealed itself meanwhile.
+func (n *Node) delayUnseal(ctx context.Context) {
+	m := n.Member()
+	if m == nil {
+		return
+	}
+	if last, found := m.LastLeader(ctx); !found || last.MarksChanges {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, maxUnsealDelay)
+	defer cancel()
+
+	n.logger.Info("an older release was active last, so an automatic unseal waits until most nodes respond", "timeout", maxUnsealDelay)
+	for {
+		if voters := n.pingVoters(ctx, m); 2*voters.reached() > len(voters) {
+			return
+		}
+		if !timing.Sleep(ctx, time.Second) {
+			return
+		}
+	}
+}
+
+// pings has the result of a request to each voter, by ID.
+type pings map[string]error
+
+func (p pings) reached() (count int) {
+	for _, err := range p {
+		if err == nil {
+			count++
+		}
+	}
+	return count
+}
+
+// pingVoters counts this node as reached.
+func (n *Node) pingVoters(ctx context.Context, m *member.Member) pings {
+	errs := pings{}
 	var mu sync.Mutex
 	var requests sync.WaitGroup
 	for _, s := range m.Store.Servers() {

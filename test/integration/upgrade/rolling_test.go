@@ -135,18 +135,32 @@ func TestOlderPeersAreRefused(t *testing.T) {
 	c.install(0, former.Release(t, former.Commit))
 	load.awaitWrites(c.Nodes...)
 
+	t.Log("the next upgrade is refused too, until no older node is left")
+	c.install(1, former.Release(t, former.Commit))
+	if err := c.restart(0, current); err == nil || !strings.Contains(err.Error(), refusal) {
+		t.Fatalf("got %v, want a refusal\n%s", err, first.Tail())
+	}
+	first.Kill()
+	load.awaitWrites(rest...)
+
 	t.Log("after all nodes have stopped, the upgraded ones serve, and refuse the one that was forgotten")
 	for _, n := range c.Nodes {
 		c.must(n.Terminate())
 	}
 	c.must(c.restart(0, current), c.restart(1, current))
 	c.must(c.Unseal(t.Context(), c.Nodes[0]), c.Unseal(t.Context(), c.Nodes[1]))
+	load.awaitWrites(c.Nodes[:2]...)
 	c.must(c.restart(2, older))
 	poll.Until(t, "the doctor names the older node", func() bool {
 		report, _ := c.client(first).Logical().Read("sys/doctor")
 		return report != nil && strings.Contains(fmt.Sprint(report.Data), "Node vault-2 is refused until you upgrade it")
 	})
-	c.install(1, current) // it has a majority, so the older node does not stop it
+
+	t.Log("they also come back after a power cut")
+	c.Nodes[0].Kill()
+	c.Nodes[1].Kill()
+	c.must(c.restart(0, current), c.restart(1, current))
+	c.must(c.Unseal(t.Context(), c.Nodes[0]), c.Unseal(t.Context(), c.Nodes[1]))
 	load.awaitWrites(c.Nodes[:2]...)
 
 	c.install(2, current)
