@@ -48,7 +48,7 @@ func testMigrate(t *testing.T, w *world) {
 		t.Errorf("of a cluster with nothing: exit code %d, %s", code, errs)
 	}
 	w.definition(t, "bitnami.com", "SealedSecret", "Namespaced", "v1alpha1")
-	source, err := os.ReadFile("plugin/testdata/external.yaml")
+	source, err := os.ReadFile("../cli/kubectl/testdata/external.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func testMigrate(t *testing.T, w *world) {
 	w.kubectl(t, strings.ReplaceAll(manifests, "namespace: shop", "namespace: elsewhere"), "apply", "-f", "-")
 
 	// Of one namespace, what the file with the same resources gives.
-	golden, err := os.ReadFile("plugin/testdata/migrated.yaml")
+	golden, err := os.ReadFile("../cli/kubectl/testdata/migrated.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

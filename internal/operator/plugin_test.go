@@ -92,7 +92,7 @@ func testPlugin(t *testing.T, w *world, write func(string, map[string]any)) {
 	for _, namespace := range []string{"shop", "vault-secrets-operator"} {
 		w.kubectl(t, "", "create", "namespace", namespace)
 	}
-	w.kubectl(t, "", "apply", "--dry-run=server", "--validate=strict", "-f", "plugin/testdata/migrated.yaml")
+	w.kubectl(t, "", "apply", "--dry-run=server", "--validate=strict", "-f", "../cli/kubectl/testdata/migrated.yaml")
 	w.remove(t, &v1beta1.VaultSecret{}, "app", "lost", "denied", "slow")
 }
 

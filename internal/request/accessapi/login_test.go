@@ -142,7 +142,7 @@ func ldapOptions() map[string][]any {
 // A new field must be given values in loginMethods, or be classified in auth-fields.txt.
 func TestEveryAuthFieldIsClassified(t *testing.T) {
 	known := strings.Fields(regexp.MustCompile("#.*").ReplaceAllString(string(must(os.ReadFile("testdata/auth-fields.txt"))), ""))
-	dirs, _ := filepath.Glob("../../../auth/*/login.go")
+	dirs, _ := filepath.Glob("../../auth/*/login.go")
 	if len(dirs) != len(authMethods()) || len(loginMethods())+1 != len(dirs) {
 		t.Errorf("authMethods and loginMethods must have every method of %q", dirs)
 	}
