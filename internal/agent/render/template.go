@@ -89,7 +89,9 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 	text, err := usertext.Decode(content)
 	if err != nil {
 		hasUTF16Mark := bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff})
-		hasUTF16Action := bytes.Contains(content, []byte("{\x00{")) // it would be copied instead of rendered
+		left := cmp.Or(p.Left, "{{")
+		wideLeft := strings.Join(strings.Split(left, ""), "\x00")
+		hasUTF16Action := wideLeft != left && bytes.Contains(content, []byte(wideLeft)) // it would be copied instead of rendered
 		if hasUTF16Mark || hasUTF16Action {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

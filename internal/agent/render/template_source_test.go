@@ -26,3 +26,14 @@ func TestTemplateKeepsItsBytesUnlessItIsUTF16(t *testing.T) {
 		}
 	}
 }
+
+func TestUTF16WithOwnDelimitersNeedsItsMark(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "template")
+	if err := os.WriteFile(path, []byte("[\x00[\x00]\x00]\x00"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	if got, err := (&templateState{Left: "[["}).readSource(path); err == nil {
+		t.Errorf("got %q, want an error", got)
+	}
+}
