@@ -45,13 +45,18 @@
 {{- if and $mode (or $server.serviceAccount.create $server.serviceAccount.name) }}{{ $paths = append $paths "server.authDelegator.enabled" }}{{ end -}}
 {{- if eq $mode "dev" }}{{ $paths = append $paths "server.dev.devRootToken" }}{{ end -}}
 
-{{- if and (include "vault.runs" .) (not .Values.recommended) -}}
+{{- /* The values that --reuse-values takes from HashiCorp's chart lack some of these keys, and confirmRevision. */ -}}
+{{- $hasOwnDefaults := or .Release.IsInstall (hasKey .Values.defaultsRestored.given "confirmRevision") -}}
+{{- if and (include "vault.runs" .) (not .Values.recommended) $hasOwnDefaults -}}
   {{- if include "vault.serviceDiscovery" . }}{{ $paths = append $paths "server.serviceAccount.serviceDiscovery.enabled" }}{{ end -}}
-  {{- if has $server.service.type (list "NodePort" "LoadBalancer") }}{{ $paths = append $paths "server.service.enabled" }}{{ end -}}
+  {{- if $server.tls.enabled }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}
 
-  {{- /* The values that --reuse-values takes from HashiCorp's chart lack this section's defaults. */ -}}
-  {{- $hasTLSDefaults := ((.Values.defaultsRestored.given.server).tls).renewSchedule -}}
-  {{- if and $server.tls.enabled $hasTLSDefaults }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}
+  {{- $service := $server.service -}}
+  {{- $types := list $service.type $service.active.type $service.standby.type -}}
+  {{- if or (has "NodePort" $types) (has "LoadBalancer" $types) -}}
+    {{- $paths = append $paths "server.service.enabled" -}}
+    {{- if eq $mode "ha" }}{{ $paths = concat $paths (list "server.service.active.enabled" "server.service.standby.enabled") }}{{ end -}}
+  {{- end -}}
 {{- end -}}
 
 {{- /* The default configuration would add its own listener and storage to the user's file. */ -}}

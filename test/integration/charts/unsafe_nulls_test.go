@@ -22,6 +22,7 @@ func TestUnsafeNullsRefused(t *testing.T) {
 		{vault, "server.dev.enabled=true", "server.dev.devRootToken"},
 		{vault, raftValues, "server.serviceAccount.serviceDiscovery.enabled"},
 		{vault, "server.service.type=LoadBalancer", "server.service.enabled"},
+		{vault, raftValues + ",server.service.active.type=LoadBalancer", "server.service.active.enabled"},
 		{vault, "server.tls.enabled=true", "server.tls.source"},
 		{vault, "server.extraArgs=-config=/own.hcl", "server.standalone.config"},
 		{vault, "recommended=true,server.extraArgs=-config=/own.hcl", "server.ha.raft.config"},
@@ -80,7 +81,7 @@ func TestNullsNotAssumedInReusedValues(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	rendered, err := run(t, "template", dir, kubeVersion, "--is-upgrade", "--set=global.skipImageCheck=true,server.tls.enabled=true")
+	rendered, err := run(t, "template", dir, kubeVersion, "--is-upgrade", "--set=global.skipImageCheck=true,server.tls.enabled=true,server.service.type=NodePort")
 	if err != nil {
 		t.Fatal(err)
 	}
