@@ -42,7 +42,6 @@ type leaderRecord struct {
 
 	TracksReads  bool `json:"tracks_reads"`  // always true; ca12fa1bb reads it
 	MarksChanges bool `json:"marks_changes"` // see package changes
-	RefusesOlder bool `json:"refuses_older"` // see cluster.ErrOlderPeer; ca12fa1bb omits it
 }
 
 // Leader describes the node that leads.
@@ -60,7 +59,6 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 		Since:        time.Now().UTC(),
 		TracksReads:  true,
 		MarksChanges: true,
-		RefusesOlder: true,
 	}
 
 	tx := storage.Begin(m.Store)
@@ -73,10 +71,10 @@ func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr stri
 	return nil
 }
 
-// LastLeader returns the last node that recorded its leadership in this node's data.
-func (m *Member) LastLeader(ctx context.Context) (last Leader, found bool) {
+// WasLedByOlderRelease reports whether the last leader in this node's data ran a release that the cluster port refuses.
+func (m *Member) WasLedByOlderRelease(ctx context.Context) bool {
 	rec, version, err := readCached(ctx, m, m.records.Load().leaders, LeaderPath)
-	return Leader{rec, rec.NodeID == m.id}, err == nil && version != 0
+	return err == nil && version != 0 && !rec.MarksChanges
 }
 
 // Leader returns the leader, if one is known. APIAddr and Since are empty until its record reaches this node.

@@ -32,6 +32,8 @@ type PeerState struct {
 	Address  string `json:"cluster_addr"` // as configured
 	Version  string `json:"version"`
 
+	RefusesOlder bool `json:"refuses_older"` // always true, but ca12fa1bb omits it; see cluster.ErrOlderPeer
+
 	// These are always true. ca12fa1bb reads them.
 	Merges       bool `json:"merges"`
 	NamespaceLog bool `json:"namespace_log"`

@@ -111,6 +111,7 @@ func (m *Membership) state(self *member.Member) member.PeerState {
 		APIAddr:      m.config.APIAddr,
 		Address:      m.config.ClusterAddr,
 		Version:      m.config.Version,
+		RefusesOlder: true,
 		Merges:       true,
 		NamespaceLog: true,
 		Fault:        m.Roster.node.Fault(),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,21 +16,25 @@ import (
 // maxUnsealDelay is bounded, because a StatefulSet with OrderedReady starts no second pod until the first is unsealed.
 const maxUnsealDelay = time.Minute
 
-// refuseOlderPeers stops a node that was upgraded while a voter is older, so that a rollout stops before it takes the quorum.
-// The first check comes before the node can unseal or become ready. The checks continue until all voters have responded.
+// refuseOlderPeers stops a node that was upgraded too early, so that a rollout stops before it takes the quorum.
+// The first check comes before the node can unseal or become ready. The checks continue until it reaches a majority.
 func (n *Node) refuseOlderPeers() error {
-	isDone, err := n.checkPeerReleases(n.ctx)
-	if isDone {
+	voters := n.countVoters(n.ctx)
+	if err := voters.check(); err != nil {
 		return err
+	}
+	if voters.hasMajority() {
+		return nil
 	}
 
 	n.Go(func(ctx context.Context) {
 		for timing.Sleep(ctx, time.Second) {
-			isDone, err := n.checkPeerReleases(ctx)
-			if err != nil {
+			voters := n.countVoters(ctx)
+			if err := voters.check(); err != nil {
 				n.Fail(err)
+				return
 			}
-			if isDone {
+			if voters.hasMajority() {
 				return
 			}
 		}
@@ -37,36 +42,10 @@ func (n *Node) refuseOlderPeers() error {
 	return nil
 }
 
-// checkPeerReleases fails if a voter is older, unless this release has been active. The cluster then depends on this node,
-// and the cluster port alone keeps the older one out.
-func (n *Node) checkPeerReleases(ctx context.Context) (isDone bool, err error) {
-	m := n.Member()
-	if m == nil {
-		return false, nil
-	}
-	if last, _ := m.LastLeader(ctx); last.RefusesOlder {
-		return true, nil
-	}
-
-	voters := n.pingVoters(ctx, m)
-	for id, err := range voters {
-		if errors.Is(err, cluster.ErrOlderPeer) {
-			return true, fmt.Errorf("this node cannot run beside node %q: %w. See docs/operations/upgrade-notes.md", id, cluster.ErrOlderPeer)
-		}
-	}
-
-	hasJoined := len(voters) > 0
-	return hasJoined && voters.reached() == len(voters), nil
-}
-
 // delayUnseal waits for a majority if an older release was active last. A new pod may not reach its peers at once, and would
 // pass its readiness probe if it unsealed itself meanwhile.
 func (n *Node) delayUnseal(ctx context.Context) {
-	m := n.Member()
-	if m == nil {
-		return
-	}
-	if last, found := m.LastLeader(ctx); !found || last.MarksChanges {
+	if m := n.Member(); m == nil || !m.WasLedByOlderRelease(ctx) {
 		return
 	}
 
@@ -74,31 +53,39 @@ func (n *Node) delayUnseal(ctx context.Context) {
 	defer cancel()
 
 	n.logger.Info("an older release was active last, so an automatic unseal waits until most nodes respond", "timeout", maxUnsealDelay)
-	for {
-		if voters := n.pingVoters(ctx, m); 2*voters.reached() > len(voters) {
-			return
-		}
+	for !n.countVoters(ctx).hasMajority() {
 		if !timing.Sleep(ctx, time.Second) {
 			return
 		}
 	}
 }
 
-// pings has the result of a request to each voter, by ID.
-type pings map[string]error
-
-func (p pings) reached() (count int) {
-	for _, err := range p {
-		if err == nil {
-			count++
-		}
-	}
-	return count
+// voterCount says which releases the voters run. Those that do not respond count only in the total.
+type voterCount struct {
+	total    int
+	current  int      // including this node
+	previous int      // they work with both the current and the older ones
+	older    []string // IDs
 }
 
-// pingVoters counts this node as reached.
-func (n *Node) pingVoters(ctx context.Context, m *member.Member) pings {
-	errs := pings{}
+func (v voterCount) hasMajority() bool { return 2*(v.current+v.previous) > v.total }
+
+// check fails if a voter is older, and the nodes that were not upgraded can serve alone. Otherwise the cluster needs this node,
+// and the cluster port keeps the older one out.
+func (v voterCount) check() error {
+	othersCanServe := 2*(v.previous+len(v.older)) > v.total
+	if len(v.older) == 0 || !othersCanServe {
+		return nil
+	}
+	return fmt.Errorf("this node cannot run beside node %q: %w. See docs/operations/upgrade-notes.md", slices.Min(v.older), cluster.ErrOlderPeer)
+}
+
+func (n *Node) countVoters(ctx context.Context) (count voterCount) {
+	m := n.Member()
+	if m == nil {
+		return count
+	}
+
 	var mu sync.Mutex
 	var requests sync.WaitGroup
 	for _, s := range m.Store.Servers() {
@@ -107,17 +94,27 @@ func (n *Node) pingVoters(ctx context.Context, m *member.Member) pings {
 		}
 
 		requests.Go(func() {
+			state := member.PeerState{RefusesOlder: true}
 			var err error
 			if s.ID != n.config.NodeID {
-				_, err = m.FetchPeerState(ctx, s.Address)
+				state, err = m.FetchPeerState(ctx, s.Address)
 			}
 
 			mu.Lock()
 			defer mu.Unlock()
-			errs[s.ID] = err
+			count.total++
+			switch {
+			case errors.Is(err, cluster.ErrOlderPeer):
+				count.older = append(count.older, s.ID)
+			case err != nil:
+			case state.RefusesOlder:
+				count.current++
+			default:
+				count.previous++
+			}
 		})
 	}
 
 	requests.Wait()
-	return errs
+	return count
 }
