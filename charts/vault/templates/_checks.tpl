@@ -45,8 +45,9 @@
 {{- if and $mode (or $server.serviceAccount.create $server.serviceAccount.name) }}{{ $paths = append $paths "server.authDelegator.enabled" }}{{ end -}}
 {{- if eq $mode "dev" }}{{ $paths = append $paths "server.dev.devRootToken" }}{{ end -}}
 
-{{- /* The values that --reuse-values takes from HashiCorp's chart lack some of these keys, and confirmRevision. */ -}}
-{{- $hasOwnDefaults := or .Release.IsInstall (hasKey .Values.defaultsRestored.given "confirmRevision") -}}
+{{- /* The values that --reuse-values takes from HashiCorp's chart lack some of these keys, and all three defaults below. */ -}}
+{{- $given := .Values.defaultsRestored.given -}}
+{{- $hasOwnDefaults := or .Release.IsInstall (($given.server).tls).renewSchedule (($given.server).peerUnseal).expirationSeconds (eq (toString $given.confirmRevision) "0") -}}
 {{- if and (include "vault.runs" .) (not .Values.recommended) $hasOwnDefaults -}}
   {{- if include "vault.serviceDiscovery" . }}{{ $paths = append $paths "server.serviceAccount.serviceDiscovery.enabled" }}{{ end -}}
   {{- if $server.tls.enabled }}{{ $paths = append $paths "server.tls.source" }}{{ end -}}

@@ -35,6 +35,14 @@ func TestUnsafeNullsRefused(t *testing.T) {
 	}
 }
 
+func TestNullRefusedBesideAnotherInAnUpgrade(t *testing.T) {
+	t.Parallel()
+	_, err := vault.template(t, "--is-upgrade", "--set=server.service.type=LoadBalancer,server.service.enabled=null,confirmRevision=null")
+	if err == nil || !strings.Contains(helmMessage(err), "server.service.enabled") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 func TestNullsWithoutEffectAccepted(t *testing.T) {
 	t.Parallel()
 	want := renderValues(t, vault, parseValues(t, "recommended: true"))
@@ -81,7 +89,7 @@ func TestNullsNotAssumedInReusedValues(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	rendered, err := run(t, "template", dir, kubeVersion, "--is-upgrade", "--set=global.skipImageCheck=true,server.tls.enabled=true,server.service.type=NodePort")
+	rendered, err := run(t, "template", dir, kubeVersion, "--is-upgrade", "--set=global.skipImageCheck=true,server.tls.enabled=true,server.service.type=NodePort,confirmRevision=1")
 	if err != nil {
 		t.Fatal(err)
 	}
