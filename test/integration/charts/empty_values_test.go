@@ -23,7 +23,10 @@ func TestOperatorEmptyValues(t *testing.T) {
 
 // refusedNulls are those of TestUnsafeNullsRefused that have an effect with allFeatures.
 var refusedNulls = map[chart][]string{
-	vault:         {"server.authDelegator.enabled", "server.serviceAccount.serviceDiscovery.enabled", "server.tls.source"},
+	vault: {
+		"server.authDelegator.enabled", "server.serviceAccount.serviceDiscovery.enabled", "server.tls.source",
+		"server.service.enabled", "server.service.active.enabled", "server.service.standby.enabled",
+	},
 	operatorChart: {"hooks.upgradeCRDs.enabled"},
 }
 
