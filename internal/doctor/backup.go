@@ -78,14 +78,15 @@ func (f Facts) checkBackup(c *Check) {
 func (f Facts) addBackupMissing(c *Check) {
 	var message strings.Builder
 	message.WriteString("There is no off-site backup: no schedule writes to a bucket outside the cluster.")
-	fix := f.addOffsiteFix()
+	var fix strings.Builder
+	fix.WriteString(f.addOffsiteFix())
 	for _, s := range f.Schedules {
 		if s.Bucket != "" {
 			fmt.Fprintf(&message, " %s is inside. %s", s.describeBucket(), f.locate(s).reason)
-			fix += "\n# Or, if that address only forwards to another site: " + s.confirmFix()
+			fix.WriteString("\n# Or, if that address only forwards to another site: " + s.confirmFix())
 		}
 	}
-	c.add(Critical, "backup_missing", fix, "%s", message.String())
+	c.add(Critical, "backup_missing", fix.String(), "%s", message.String())
 }
 
 func (f Facts) checkRestoreBlock(c *Check, best Schedule) {

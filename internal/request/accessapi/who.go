@@ -35,8 +35,9 @@ func handleWho(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 		Grants:  []accessreport.Grant{},
 		limit:   limit,
 		tokens:  tokenGroups{},
+
+		Omissions: append(q.omissions(), omitsTokens, omitsIndirect),
 	}
-	report.Omissions = append(q.omissions(), omitsTokens, omitsIndirect)
 	if q.Deniable() {
 		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. "+
 			"To check one token or role, use sys/access/explain.")
