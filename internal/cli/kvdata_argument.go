@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 	"github.com/strongroom/strongroom/internal/cli/dotenv"
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
 )
 
 // These messages give an argument's position, because its text may be a secret.

@@ -11,7 +11,7 @@ var serverRanks = []rank{
 	{"ui", "."},
 	{"internal/usertext", ". spelling"},
 	{"internal", "backup base core observe request"}, // only their package comments
-	{"internal/base", "atomicfile certreload egress minjson printable reconnect shell systemd tcpport tempfile templatelimit timing timing/builddate"},
+	{"internal/base", "atomicfile certreload egress lazyregexp minjson printable reconnect shell systemd tcpport tempfile templatelimit timing timing/builddate"},
 
 	{"internal/observe", "health"},
 	{"internal/doctor", "."},
@@ -75,7 +75,6 @@ var serverRanks = []rank{
 
 // cliRanks is the same for the CLI. The groups of commands have one rank, so none imports another.
 var cliRanks = []rank{
-	{"internal/cli", "lazyregexp"},
 	{"internal/cli", "dotenv"},
 	{"internal/cli", "."},
 	{"internal/cli", "keyshare mfa sysapi"},

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 // Evidence says how sure it is that text is a connection string, such as Server=db;Password=x, and not variables.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 // Omission is a key that a .env file cannot hold.

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 	"github.com/strongroom/strongroom/internal/usertext/spelling"
 )
 

@@ -1,10 +1,10 @@
 package patch
 
-import "regexp"
+import "github.com/strongroom/strongroom/internal/base/lazyregexp"
 
 // foreignImage matches the images of Vault and OpenBao, as the Helm chart does. A private repository named "vault" may hold Strongroom's
 // image, so it matches only if the tag looks like a Vault version.
-var foreignImage = regexp.MustCompile(`^(` +
+var foreignImage = lazyregexp.New(`^(` +
 	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // matches by image name
 	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // matches by vendor
 	`|(.*[-_/])?vault(-fips)?:v?[12]\.\d+[^/@]*` + // matches by version tag
@@ -12,7 +12,7 @@ var foreignImage = regexp.MustCompile(`^(` +
 	`)(@.*)?$`)
 
 // IsForeignImage reports whether an image's name suggests Vault or OpenBao.
-func IsForeignImage(image string) bool { return foreignImage.MatchString(image) }
+func IsForeignImage(image string) bool { return foreignImage().MatchString(image) }
 
 // checkImage rejects an image whose agent cannot read the generated configuration. Any image is allowed if the user
 // supplies the configuration in a ConfigMap.

@@ -83,7 +83,7 @@ func (seals Stanzas) BindPlugins(d *settings.Decoder, p *pluginconfig.Settings) 
 		case body == nil && !hasDefaultBinary:
 			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer seals. "+
 				"Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
-		case s.Type == seal.Multi || !sealName.MatchString(s.Type):
+		case s.Type == seal.Multi || !sealName().MatchString(s.Type):
 			return fmt.Errorf("%s: %s: give the plugin and its seal a name that contains only letters, digits, - and _", s.at, *s)
 		}
 		if body == nil {

@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 	"github.com/strongroom/strongroom/internal/settings"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -75,7 +75,7 @@ func (seals *Stanzas) Decode(d *settings.Decoder, kind string, body *settings.Bl
 	return err
 }
 
-var sealName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
+var sealName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 
 // ApplyMultiseal applies enable_multiseal, which gives names and priorities their meaning.
 func (seals *Stanzas) ApplyMultiseal(d *settings.Decoder, enabled bool) error {
@@ -95,7 +95,7 @@ func (seals *Stanzas) ApplyMultiseal(d *settings.Decoder, enabled bool) error {
 				return err
 			}
 		}
-		if !sealName.MatchString(s.Name) {
+		if !sealName().MatchString(s.Name) {
 			return fmt.Errorf("%s: %s: a seal name must start with a letter or digit, and can have up to 64 letters, digits, hyphens and underscores", s.at, *s)
 		}
 		s.Priority = lastPriority

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ryanuber/go-glob"
 
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
@@ -80,7 +81,7 @@ func (r *namespaceCopy) checkSentinel(ctx context.Context) error {
 }
 
 // identityID matches an entity or group ID, either as a UUID or as a template parameter.
-var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
+var identityID = lazyregexp.New(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
 // builtinPolicies are not copied, because the API does not allow writing them.
 var builtinPolicies = []string{"root", "response-wrapping", "control-group"}
@@ -135,7 +136,7 @@ func (r *namespaceCopy) copyPolicy(ctx context.Context, apiPath string) (copied 
 
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
-		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
+		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID().MatchString(rule) {
 			r.alert(apiPath, "not copied: the policy denies access by entity or group ID, "+
 				"and those IDs are different on the new server. Use names in the policy instead, or import a snapshot")
 			return false, nil

@@ -2,8 +2,9 @@ package liveimport
 
 import (
 	"context"
-	"regexp"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 // onlyOnTarget is the alert for an object that only the new server has. The text is the same for every object, so that the report
@@ -37,11 +38,11 @@ func (r *namespaceCopy) reportTargetOnly(ctx context.Context, listedAll bool, pr
 }
 
 // generatedEntity matches the path of an entity that the server created automatically at a user's first login.
-var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
+var generatedEntity = lazyregexp.New(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
 // isLoginEntity reports whether apiPath is an entity that the new server generated at a login, and that has no policies.
 func (r *namespaceCopy) isLoginEntity(ctx context.Context, apiPath string) bool {
-	if !generatedEntity.MatchString(apiPath) {
+	if !generatedEntity().MatchString(apiPath) {
 		return false
 	}
 	dstData, err := read(ctx, r.to, apiPath)

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 var (

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/strongroom/strongroom/internal/cli/lazyregexp"
+	"github.com/strongroom/strongroom/internal/base/lazyregexp"
 )
 
 // separators split a text into ever smaller words. A password may contain any of them, so the likeliest ones come last.

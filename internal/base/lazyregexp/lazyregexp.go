@@ -1,4 +1,4 @@
-// Package lazyregexp compiles patterns on first use. The CLI shares its binary with the server, whose start should not pay for them.
+// Package lazyregexp compiles patterns on first use. The server and its clients share a binary, whose start should not pay for them.
 package lazyregexp
 
 import (
