@@ -156,7 +156,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 		return &mfa.Method{ID: uuid.NewV4().String(), Namespace: c.Namespace}, nil
 	}
 
-	m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, id)
+	m, err := loadOwnMethod(ctx, c, id)
 	if err != nil {
 		return nil, err
 	}
@@ -164,6 +164,24 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 		return nil, engine.Invalidf("there is no MFA method %q: write to identity/mfa/method/%s to create one", id, methodType)
 	}
 	return m, checkType(m, methodType)
+}
+
+// loadOwnMethod returns a method that c's namespace may change, or nil if there is none. An ancestor's method is an error,
+// because the namespace can read and list it.
+func loadOwnMethod(ctx context.Context, c *call.Call, id string) (*mfa.Method, error) {
+	m, err := mfa.FindMethod(ctx, c.Tx, c.Line(), id)
+	if err != nil {
+		return nil, err
+	}
+	if m == nil || m.Namespace == c.Namespace {
+		return m, nil
+	}
+
+	owner := "the root namespace"
+	if n := c.Tree.ByID(m.Namespace); n != nil && n.Path != "" {
+		owner = "the namespace " + n.Path
+	}
+	return nil, engine.Invalidf("the MFA method %q belongs to %s: change or delete it there", id, owner)
 }
 
 // saveMethod stores m, and responds with the ID if the method is new. Names must be unique, because clients select methods by name.
@@ -275,7 +293,7 @@ func listMethods(methodType string) func(context.Context, *call.Call, *engine.Re
 
 func (a *API) deleteMethod(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, req.Data.String("method_id"))
+		m, err := loadOwnMethod(ctx, c, req.Data.String("method_id"))
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,8 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { remove } from '../../api/client'
-import { useMay } from '../../api/queries'
+import { namespacePath } from '../../api/namespace'
+import { useMay, useNamespace } from '../../api/queries'
 import { Badge, Button, Confirm, Empty, Name, PageHead, Table } from '../../kit'
 import { Loaded, Tabs } from '../../kit/parts'
 import { EntityName } from '../identity/EntityName'
@@ -98,8 +99,8 @@ function Enforcements() {
   )
 }
 
-/** A table of things that are opened, created and deleted. */
-function List<T>({
+/** A table of things that are opened, created and deleted. One that a parent namespace owns can be changed only there. */
+function List<T extends { namespace_path: string }>({
   found,
   id,
   name,
@@ -127,6 +128,8 @@ function List<T>({
   const client = useQueryClient()
   const [editing, edit] = useState<T | 'new'>()
   const [ending, end] = useState<T>()
+  const namespace = useNamespace()
+  const isOwn = (it: T) => namespacePath(it.namespace_path) === namespace
   return (
     <Loaded of={found}>
       {(rows) => (
@@ -152,13 +155,13 @@ function List<T>({
               {
                 head: 'Name',
                 cell: (it) =>
-                  may ? (
+                  may && isOwn(it) ? (
                     <button type="button" className="link break" onClick={() => edit(it)}>
                       <Name>{name(it)}</Name>
                     </button>
                   ) : (
                     <span className="break">
-                      <Name>{name(it)}</Name>
+                      <Name>{name(it)}</Name> {!isOwn(it) && <Badge>{`managed in ${namespacePath(it.namespace_path) || 'the root namespace'}`}</Badge>}
                     </span>
                   ),
               },
@@ -167,7 +170,7 @@ function List<T>({
                 head: 'Actions',
                 hideHead: true,
                 right: true,
-                cell: (it) => may && <Button small look="quiet" icon="trash" aria-label={`Delete ${name(it)}`} onPress={() => end(it)} />,
+                cell: (it) => may && isOwn(it) && <Button small look="quiet" icon="trash" aria-label={`Delete ${name(it)}`} onPress={() => end(it)} />,
               },
             ]}
           />
