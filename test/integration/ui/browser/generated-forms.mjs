@@ -1,5 +1,5 @@
 // The forms that are generated from the OpenAPI document, for routes without a page of their own.
-import { api, both, check, enter, expect, keys } from './lib.mjs'
+import { absent, api, both, check, enter, expect, keys } from './lib.mjs'
 
 /** A TOTP engine is enabled, a key is made and shown as a barcode, and a code is read. */
 export async function totpEngine() {
@@ -16,6 +16,8 @@ export async function totpEngine() {
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByRole('img', { name: 'Barcode' }).waitFor()
   await both(page, 'described-engine')
+  await page.getByLabel('Name', { exact: true }).fill('bob')
+  await expect(page.getByRole('img', { name: 'Barcode' }), 'a secret that is shown once, after an edit').toBeVisible()
 
   await request('Read code/{name}')
   await page.getByRole('alertdialog').getByRole('button', { name: 'Continue' }).click()
@@ -25,5 +27,7 @@ export async function totpEngine() {
   await expect(shown, 'a code of six digits').toHaveText(/^\d{6}$/)
   const code = await shown.innerText()
   check((await api('POST', 'codes/code/ada', { code })).data.valid, 'a code that counts')
+  await page.getByLabel('Name', { exact: true }).fill('bob')
+  await absent(answer, 'the code of the previous name')
   await api('DELETE', 'sys/mounts/codes')
 }

@@ -4,6 +4,7 @@ import { type Auth, write } from '../../api/client'
 import { isForbidden } from '../../api/errors'
 import { Badge, Note, Select, TextArea, TextField } from '../../kit'
 import { ActForm, Facts, seconds } from '../../kit/parts'
+import { useResult } from '../../kit/useResult'
 import { EntityName } from '../identity/EntityName'
 import { itemNames } from './methods'
 
@@ -14,9 +15,9 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
   const { data: roles } = useQuery({ ...itemNames(`auth/${at}/role`), retry: false })
   const [role, setRole] = useState('')
   const [jwt, setJwt] = useState('')
-  const [given, setGiven] = useState<Given>()
   const kubernetes = type === 'kubernetes'
   const chosen = role || roles?.[0] || ''
+  const [given, setGiven] = useResult<Given>([at, chosen, jwt])
   const test = async () => {
     setGiven(undefined)
     const { auth } = await write(`auth/${at}/login`, { role: chosen, jwt: jwt.trim() }, { token: '' }).catch((e) => {

@@ -13,6 +13,8 @@ import { Hidden } from '../../kit/Hidden'
 import { ActForm, Card, Facts, Loaded } from '../../kit/parts'
 import { current, SchemaForm, type Values, words } from '../../kit/SchemaForm'
 import { useAct } from '../../kit/useAct'
+import { useResult } from '../../kit/useResult'
+import { Verbatim } from '../../kit/Verbatim'
 
 const placeholders = (path: string) => [...path.matchAll(/\{(\w+)\}/g)].map((m) => m[1] ?? '')
 
@@ -62,11 +64,14 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
   const [names, setNames] = useState<Values>({})
   const edits = useEdits()
   const [loaded, setLoaded] = useState<{ at: string; record: Fields }>()
-  const [answer, setAnswer] = useState<unknown>()
   const loading = useAct()
   const asked = placeholders(path)
   const target = { type, mount, stores, pattern: path, path: path.replace(/\{(\w+)\}/g, (_, name: string) => names[name] ?? '') }
   const at = mount + target.path
+  // A write or a lease can return a secret that is shown once, so only other responses are cleared with their path.
+  const [issued, setIssued] = useState<object | null>()
+  const [found, setFound] = useResult<object>(at)
+  const answer = issued ?? found
   const ready = asked.every((name) => names[name]?.trim())
   const load = async () => {
     setLoaded({ at, record: (await readFields(at)).data })
@@ -85,13 +90,17 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
         }
         const send = async (guard: Guard) => {
           if (!(await mayDiscard())) return
-          setAnswer(undefined)
+          setIssued(undefined)
+          setFound(undefined)
           for (const name of asked) checkName(names[name] ?? '')
-          if (act === 'List') return setAnswer({ keys: await list(at) })
-          if (act === 'Read') return setAnswer(await readAny(at))
+          if (act === 'List') return setFound({ keys: await list(at) })
+          if (act === 'Read') {
+            const { data, lease_id } = await readAny(at)
+            return lease_id ? setIssued(data) : setFound(data)
+          }
           const got = act === 'Delete' ? await sendDelete(guard, target) : await write(guard)
           warn(got?.warnings)
-          setAnswer(got && { ...(got.data as object), ...(got.lease_id ? { lease_id: got.lease_id } : {}) })
+          setIssued(got && { ...(got.data as object), ...(got.lease_id ? { lease_id: got.lease_id } : {}) })
           toast(act === 'Delete' ? 'Deleted.' : 'Done.')
         }
         return (
@@ -125,10 +134,10 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
 }
 
 /** What is at a path: fields, or text. */
-async function readAny(path: string): Promise<object> {
+async function readAny(path: string): Promise<{ data: object; lease_id?: string }> {
   const response = await raw('GET', path)
-  if (!response.headers.get('Content-Type')?.startsWith('application/json')) return { text: await response.text() }
-  return ((await response.json()) as Envelope<object>).data
+  if (!response.headers.get('Content-Type')?.startsWith('application/json')) return { data: { text: await response.text() } }
+  return (await response.json()) as Envelope<object>
 }
 
 function Value({ name, value, once }: { name: string; value: unknown; once: boolean }) {
@@ -137,7 +146,7 @@ function Value({ name, value, once }: { name: string; value: unknown; once: bool
   if (/^(key|private_key|url)$/.test(name)) return <Hidden once={once} text={text} what={words(name)} />
   return (
     <span className="row">
-      {timeField(name, value) ?? <code className="break">{text}</code>}
+      {timeField(name, value) ?? <Verbatim>{text}</Verbatim>}
       {typeof value === 'string' && <CopyButton text={text} what={words(name)} />}
     </span>
   )

@@ -7,6 +7,7 @@ import { useMay } from '../../api/queries'
 import { Button, Confirm, CopyButton, Problem, SecretField, Segments, TextField, toast } from '../../kit'
 import { ActForm, Card, Facts, seconds } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
+import { useResult } from '../../kit/useResult'
 import { When } from '../../kit/When'
 import { EntityName } from '../identity/EntityName'
 import { Tags } from '../lists/Tags'
@@ -20,7 +21,7 @@ export function LookUp({ given }: { given: string }) {
   const [texts, setTexts] = useState({ accessor: given, token: '' })
   const text = texts[by]
   const setText = (t: string) => setTexts({ ...texts, [by]: t })
-  const [found, setFound] = useState<SysTokenInfo>()
+  const [found, setFound] = useResult<SysTokenInfo>([by, text])
   const [ending, end] = useState(false)
   const act = useAct()
   const client = useQueryClient()
@@ -30,8 +31,8 @@ export function LookUp({ given }: { given: string }) {
     const value = accessor ?? text.trim()
     const answer =
       by === 'token' && !accessor ? await write('auth/token/lookup', { token: value }) : await write('auth/token/lookup-accessor', { accessor: value })
-    setFound(answer.data)
     client.setQueryData(['tokens', 'about', answer.data.accessor], answer.data)
+    return answer.data
   }
   // biome-ignore lint/correctness/useExhaustiveDependencies: it was chosen in the list: there is nothing more to ask
   useEffect(() => {
@@ -41,7 +42,7 @@ export function LookUp({ given }: { given: string }) {
     setBy('accessor')
     setTexts((typed) => ({ ...typed, accessor: given }))
     setFound(undefined)
-    void act.run(() => look(given))
+    void act.run(async () => setFound(await look(given), ['accessor', given]))
   }, [])
   const t = found
   return (
@@ -52,7 +53,7 @@ export function LookUp({ given }: { given: string }) {
           disabled={!text.trim()}
           onSubmit={() => {
             setFound(undefined)
-            return look().catch((e) => {
+            return look().then(setFound, (e) => {
               throw isForbidden(e) ? new Error('There is no such token, or you are not allowed to look it up. The token may have expired or been revoked.') : e
             })
           }}
@@ -61,10 +62,7 @@ export function LookUp({ given }: { given: string }) {
             <Segments
               label="By"
               value={by}
-              onChange={(b) => {
-                setBy(b)
-                setFound(undefined)
-              }}
+              onChange={setBy}
               options={[
                 { value: 'accessor', label: 'By accessor' },
                 { value: 'token', label: 'By token' },
@@ -91,7 +89,7 @@ export function LookUp({ given }: { given: string }) {
                   onPress={() =>
                     void act.run(async () => {
                       await write('auth/token/renew-accessor', { accessor: t.accessor })
-                      await look(t.accessor)
+                      setFound(await look(t.accessor))
                       toast('Renewed.')
                     })
                   }
@@ -145,7 +143,7 @@ export function LookUp({ given }: { given: string }) {
               ['Period', t.period && seconds(t.period)],
               ['Max TTL', t.explicit_max_ttl > 0 && seconds(t.explicit_max_ttl)],
               ['Uses left', t.num_uses > 0 && t.num_uses],
-              ['Parent', t.orphan ? 'none' : 'the token that created this token'],
+              ['Parent', t.orphan ? 'none' : 'the token that created it. It is revoked when that token expires or is revoked.'],
               [
                 'Metadata',
                 t.meta &&

@@ -5,6 +5,7 @@ import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
 import { Loading, Note, TextField } from '../../kit'
 import { ActForm, Card, Facts, Loaded, seconds } from '../../kit/parts'
+import { useResult } from '../../kit/useResult'
 import { RecordPage } from '../engines/RecordPage'
 import { record } from '../engines/records'
 import { keys } from './keys'
@@ -50,14 +51,10 @@ export function KeyPage({ mount, name }: { mount: string; name: string }) {
 
 function CheckCode({ mount, name }: { mount: string; name: string }) {
   const [code, setCode] = useState('')
-  const [valid, setValid] = useState<boolean>()
+  const [valid, setValid] = useResult<boolean>([mount, name, code])
   const check = async () => {
     setValid(undefined)
     setValid((await writeIn('totp', mount, `code/${name}`, { code: code.trim() })).data.valid)
-  }
-  const edit = (text: string) => {
-    setCode(text)
-    setValid(undefined)
   }
   return (
     <Card title="Check a code">
@@ -68,7 +65,7 @@ function CheckCode({ mount, name }: { mount: string; name: string }) {
           hint="Each code is accepted only once. After five wrong codes in a row, validation is blocked for 15 minutes."
           inputMode="numeric"
           value={code}
-          onChange={edit}
+          onChange={setCode}
           code
         />
         {valid !== undefined && (

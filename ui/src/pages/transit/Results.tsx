@@ -2,6 +2,7 @@ import { useState } from 'react'
 import type { TransitResult } from '../../api/generated'
 import { Button, CopyButton, Note } from '../../kit'
 import { ShownOnce } from '../../kit/leaving'
+import { Verbatim } from '../../kit/Verbatim'
 import { fromBase64 } from './transit'
 
 /** The response of an operation. A plaintext is decoded, unless it is a data key, is binary, or `base64` is set. */
@@ -32,7 +33,7 @@ function Result({ name, text, secret }: { name: string; text: string; secret?: b
     <div className="stack-s">
       <span className="label">{name}</span>
       <div className="row">
-        <code className="break">{shown ? text : '•'.repeat(16)}</code>
+        <Verbatim>{shown ? text : '•'.repeat(16)}</Verbatim>
         {secret && (
           <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={`${shown ? 'Hide' : 'Show'} the ${what}`} onPress={() => show(!shown)} />
         )}

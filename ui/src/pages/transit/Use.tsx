@@ -5,6 +5,7 @@ import type { May } from '../../api/useGrants'
 import { Check, Select, TextArea, TextField } from '../../kit'
 import { mayDiscard } from '../../kit/leaving'
 import { ActForm, Snippet, Tabs } from '../../kit/parts'
+import { useResult } from '../../kit/useResult'
 import { useCommands } from '../engines/commands'
 import { dataKeyPath, type Input, type Operation, requestBody } from './operations'
 import { Results } from './Results'
@@ -39,12 +40,14 @@ function OperationForm({ mount, name, info, may, operation }: Props & { operatio
   const set = (changes: Partial<Input>) => setInput({ ...input, ...changes })
   const [mayWrap, mayReveal] = [false, true].map((plaintext) => may(dataKeyPath(name, plaintext), 'update'))
   const [reveal, setReveal] = useState(!mayWrap)
-  const [result, setResult] = useState<TransitResult>()
   const path = id === 'datakey' ? dataKeyPath(name, reveal) : `${id}/${name}`
+  const body = requestBody(operation, input, info)
+  // A data key is shown once, so editing the form must not clear it.
+  const [result, setResult] = useResult<TransitResult>(id === 'datakey' ? null : [mount, path, body])
   const run = async () => {
     if (id === 'datakey' && !(await mayDiscard())) return
     setResult(undefined)
-    setResult((await request<Envelope<TransitResult>>('POST', mount + path, { body: requestBody(operation, input, info) })).data)
+    setResult((await request<Envelope<TransitResult>>('POST', mount + path, { body })).data)
   }
   const incomplete = (!!field && !input.text) || (id === 'verify' && !input.proof.trim())
   return (

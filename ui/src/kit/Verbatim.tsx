@@ -1,0 +1,8 @@
+/** A value with all its spaces and line breaks, which HTML would collapse. */
+export function Verbatim({ children }: { children: string }) {
+  return (
+    <code className="break" style={{ whiteSpace: 'break-spaces' }}>
+      {children}
+    </code>
+  )
+}
