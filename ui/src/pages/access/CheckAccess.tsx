@@ -1,4 +1,5 @@
 import { useQueryClient } from '@tanstack/react-query'
+import { useSearch } from '@tanstack/react-router'
 import { useState } from 'react'
 import type { AccessQuery } from '../../api/access'
 import { type Operation, operations } from '../../api/operations'
@@ -6,6 +7,7 @@ import { useMay } from '../../api/queries'
 import { Check, Select, TextField } from '../../kit'
 import { Explanation } from '../../kit/Explanation'
 import { ActForm, Card } from '../../kit/parts'
+import { useResult } from '../../kit/useResult'
 import { WhoHasAccess } from './WhoHasAccess'
 
 type Target = 'everyone' | 'self' | 'role' | 'accessor'
@@ -29,16 +31,29 @@ function useTargets() {
   return all.filter((target) => target.allowed)
 }
 
+/** The check that a link asks for, such as one from a denied audit record. */
+function useLinkedInput(): Input {
+  const { path = '', capability, for: target, name = '' } = useSearch({ strict: false })
+  return {
+    path,
+    capability: operations.find((operation) => operation === capability),
+    exact: path !== '',
+    target: target === 'role' || target === 'accessor' ? target : undefined,
+    name,
+  }
+}
+
 /** Checks any path: who has access, or why one token or role is allowed or denied. */
 export function CheckAccess() {
   const client = useQueryClient()
   const targets = useTargets()
-  const [input, setInput] = useState<Input>({ path: '', exact: false, name: '' })
-  const [submitted, setSubmitted] = useState<Input>()
+  const linked = useLinkedInput()
+  const [input, setInput] = useState(linked)
+  const [isChecked, setChecked] = useResult(input, linked.path !== '' && linked.name !== '')
   const edit = (change: Partial<Input>) => setInput({ ...input, ...change })
   const target = input.target ?? targets[0]?.value ?? 'self'
   const needsName = target === 'role' || target === 'accessor'
-  const submit = async () => (submitted === input ? client.invalidateQueries({ queryKey: ['access'] }) : setSubmitted(input))
+  const submit = async () => (isChecked ? client.invalidateQueries({ queryKey: ['access'] }) : setChecked(true))
   return (
     <div className="stack">
       <div className="card pad">
@@ -73,7 +88,7 @@ export function CheckAccess() {
           </Check>
         </ActForm>
       </div>
-      {submitted === input && <Result input={input} target={target} />}
+      {isChecked && <Result input={input} target={target} />}
     </div>
   )
 }

@@ -1,16 +1,38 @@
-import { Badge, Button, CopyButton, Dialog } from '../../kit'
+import { Link } from '@tanstack/react-router'
+import { useMay, useNamespace } from '../../api/queries'
+import { Badge, Button, CopyButton, Dialog, Note } from '../../kit'
 import { Facts, Snippet } from '../../kit/parts'
 import { When } from '../../kit/When'
 import type { AuditRecord } from './audit'
 import { Caller } from './Caller'
+import { explanationOf } from './denial'
 
 const json = (v: unknown) => JSON.stringify(v, null, 2)
+
+function ExplanationLink({ of: record }: { of: AuditRecord }) {
+  const query = explanationOf(record, useNamespace())
+  const mayExplain = useMay(query ? 'sys/access/explain' : '', 'update', 'sudo')
+  if (!query || !mayExplain) return null
+
+  return (
+    <Note>
+      <p>
+        <Link to="/policies" search={{ tab: 'access', ...query }}>
+          Why was this denied?
+        </Link>{' '}
+        The explanation uses the current policies.
+        {!query.name && ' The log has only a hash of this token’s accessor, so you must enter the accessor.'}
+      </p>
+    </Note>
+  )
+}
 
 /** One record, whole. */
 export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord; onClose: () => void; onRequest?: (id: string) => void }) {
   const { auth, request: q } = r
   return (
     <Dialog title={`${q.operation} ${q.path}`} onClose={onClose} wide>
+      <ExplanationLink of={r} />
       <Facts
         of={[
           ['Time', <When at={r.time} />],

@@ -36,6 +36,8 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     exact: new URLSearchParams(location.search).has('exact'),
   }))
   const [typed, setTyped] = useState(asked)
+  const [applied, setApplied] = useState(asked)
+  const isEdited = typed.path !== applied.path || typed.name !== applied.name
   const [live, setLive] = useState<{ from: string }>()
   const [open, setOpen] = useState<AuditRecord>()
   const [quiet, setQuiet] = useState(true)
@@ -64,7 +66,13 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     refetchInterval: 2000,
     queryFn: ({ signal }) => searchPage({ ...filter, from: live?.from ?? '', to: '' }, '', signal),
   })
-  const set = (change: Partial<Filter>) => setFilter((f) => ({ ...f, ...change }))
+  // Every search uses all fields as they are shown, whichever control starts it.
+  const set = (change: Partial<Filter>) => {
+    const isSamePath = typed.path === applied.path
+    const path = isSamePath ? filter.path : logged(typed.path, mounted?.secret)
+    setApplied(typed)
+    setFilter({ ...filter, name: typed.name, path, exact: filter.exact && isSamePath, ...change })
+  }
   const pages = found.data?.pages ?? []
   const records = merge(
     live ? (tail.data?.records ?? []) : [],
@@ -74,10 +82,12 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
   const shown = visible(held)
   const chooseSpan = (value: string) => {
     setSpan(value)
-    if (value !== 'own') set({ from: value && since(Number(value)), to: '' })
+    const isPeriod = value !== 'own' && value !== ''
+    set({ from: isPeriod ? since(Number(value)) : '', to: '' })
   }
   const files = all.filter((d) => d.type === 'file')
   const follow = () => {
+    set({})
     setLive({ from: since(0) })
     void found.refetch() // for the records since the last search
   }
@@ -91,8 +101,6 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
         onSubmit={(e) => {
           e.preventDefault()
           set({
-            ...typed,
-            exact: filter.exact && typed.path === filter.path,
             path: logged(typed.path, mounted?.secret),
             from: span === 'own' || !span ? filter.from : since(Number(span)),
           })
@@ -167,7 +175,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
                 One request only
               </Button>
             )}
-            <Button type="submit" look="primary" icon="search" isDisabled={found.isFetching}>
+            <Button type="submit" look="primary" icon="search" isDisabled={found.isFetching && !isEdited}>
               Search
             </Button>
           </div>
@@ -188,7 +196,13 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
           </Button>
         </Note>
       )}
-      {found.error ? (
+      {isEdited ? (
+        <div className="card" role="status">
+          <Empty icon="search" title="The filters have changed">
+            <p>Press Enter or choose Search to apply them.</p>
+          </Empty>
+        </div>
+      ) : found.error ? (
         <Problem error={found.error} retry={() => void found.refetch()} />
       ) : !found.data ? (
         <Loading what="Searching" />
@@ -241,15 +255,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
               },
               { head: 'Outcome', cell: (r) => <Outcome of={r} /> },
             ]}
-            empty={
-              <Empty icon="list" title={pages[0]?.searched_nodes.length ? 'No records match' : 'No node could be searched'}>
-                {found.hasNextPage ? (
-                  <p>Not all records have been searched yet.</p>
-                ) : (
-                  !!pages[0]?.searched_nodes.length && <p>Choose a longer period or remove a filter.</p>
-                )}
-              </Empty>
-            }
+            empty={<NoRecords wasSearched={!!pages[0]?.searched_nodes.length} hasHidden={held.length > 0} hasMore={found.hasNextPage} />}
           />
           {found.hasNextPage && (
             <div className="audit-more">
@@ -272,6 +278,17 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
         />
       )}
     </div>
+  )
+}
+
+function NoRecords({ wasSearched, hasHidden, hasMore }: { wasSearched: boolean; hasHidden: boolean; hasMore: boolean }) {
+  if (!wasSearched) return <Empty icon="list" title="No node could be searched" />
+
+  const advice = hasHidden ? 'To see them, clear “Hide routine lookups”.' : 'Choose a longer period or remove a filter.'
+  return (
+    <Empty icon="list" title={hasHidden ? 'Only routine lookups match' : 'No records match'}>
+      <p>{hasMore ? 'Not all records have been searched yet.' : advice}</p>
+    </Empty>
   )
 }
 

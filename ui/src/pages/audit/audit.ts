@@ -15,6 +15,7 @@ interface Auth {
   token_type?: string
   token_ttl?: number
   token_issue_time?: string
+  policy_results?: { allowed: boolean }
 }
 
 /** A record of the audit log, the parts that are shown; docs/format/audit.md has them all. */
