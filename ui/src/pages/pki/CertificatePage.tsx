@@ -56,9 +56,13 @@ function Revoke({ mount, serial, name }: { mount: string; serial: string; name: 
           action="Revoke"
           onClose={() => ask(false)}
           run={async (confirmed) => {
-            await writeIn('pki', mount, 'revoke', { serial_number: serial }, confirmed)
+            const response = await writeIn('pki', mount, 'revoke', { serial_number: serial }, confirmed)
             await refresh()
-            toast('Revoked.')
+
+            // For an expired certificate, the response has only a warning.
+            const warnings = response?.warnings ?? []
+            if (response?.data) toast(['Revoked.', ...warnings].join(' '))
+            else toast(['Not revoked.', ...warnings].join(' '), 'bad')
           }}
         >
           Clients that check the CRL or OCSP will reject this certificate (<span className="break">{name}</span>). If CRLs are rebuilt only on a schedule,
