@@ -24,6 +24,7 @@ export async function nodesAndMetrics() {
   await page.getByRole('alertdialog').getByRole('button', { name: 'Step down' }).click()
   await until('another leads', async () => { const now = await api('GET', 'sys/leader').catch(() => ({})); return now.leader_address && now.leader_address !== leader }, 30_000)
   await page.getByRole('alertdialog').waitFor({ state: 'hidden' })
+  await expect(rows.filter({ hasText: 'standby', hasNotText: 'unhealthy' }), 'healthy standbys after the step-down').toHaveCount(2)
   await page.getByRole('tab', { name: 'Metrics' }).click()
   await page.getByText('Requests by mount').first().waitFor()
   await page.getByRole('region', { name: 'Requests by mount' }).getByText('auth/token/', { exact: true }).waitFor() // as it is mounted, not as metrics spell it

@@ -10,7 +10,11 @@ import { useEdits } from '../../kit/useEdits'
 import { settings } from '../auth/methods'
 import { autopilot, members, type Node, nodes } from './cluster'
 
-const looks = { active: ['accent', 'leader'], standby: ['good', 'standby'], sealed: ['warn', 'sealed'], unreachable: ['bad', 'unreachable'] } as const
+function StateBadge({ node }: { node: Node }) {
+  if (node.state === 'active') return <Badge kind="accent">leader</Badge>
+  if (node.state === 'sealed') return <Badge kind="warn">sealed</Badge>
+  return <Badge kind={node.health?.healthy ? 'good' : undefined}>standby</Badge>
+}
 
 /** The members of the cluster, as its leader sees them. */
 export function Nodes() {
@@ -74,7 +78,7 @@ export function Nodes() {
                   head: 'State',
                   cell: (n) => (
                     <span className="row">
-                      <Badge kind={looks[n.state][0]}>{looks[n.state][1]}</Badge>
+                      <StateBadge node={n} />
                       {!n.voter && <Badge>no vote</Badge>}
                       {n.health && !n.health.healthy && <Badge kind="bad">unhealthy</Badge>}
                     </span>
