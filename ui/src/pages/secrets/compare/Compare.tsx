@@ -90,8 +90,8 @@ function Results({ scope, layout }: { scope: Scope; layout: Layout }) {
 
 function describeChecks(columns: string[]) {
   if (separatesProduction(columns))
-    return 'Finds missing keys, and passwords that production shares. It goes by key names and formats, so it can miss a password. Values stay hidden.'
-  return 'Finds missing keys. Values stay hidden. To find shared passwords, compare one named prod with another environment.'
+    return 'Finds missing or empty keys, and passwords that production shares. It goes by key names and formats, so it can miss a password. Values stay hidden.'
+  return 'Finds missing or empty keys. Values stay hidden. To find shared passwords, compare one named prod with another environment.'
 }
 
 /** Reports the folders and secrets that were not compared. */

@@ -4,7 +4,7 @@ import { capabilities } from '../../../api/queries'
 import { Badge, Button, Name } from '../../../kit'
 import { visible } from '../../../kit/visible'
 import { at, type Kv } from '../kv'
-import { type Cell, type Row, sourcesFor } from './rows'
+import { type Cell, isFillable, type Row, sourcesFor } from './rows'
 import type { Offer } from './ValueDialog'
 import { mayWrite } from './write'
 
@@ -19,7 +19,9 @@ interface Props {
 export function ComparisonCell({ kv, row, cell, busy, onOffer }: Props) {
   const { key = '' } = row
   const { reading } = cell
-  const isGap = cell.state === 'missing'
+  // The dialog takes the value's type from the other columns.
+  const hasExample = row.cells.some((other) => other.state === 'found')
+  const isGap = isFillable(cell) && hasExample
   const needsValue = row.key !== undefined && (isGap || cell.sharedWith.length > 0)
 
   const apiPath = at.data(kv, reading.path)
@@ -32,7 +34,7 @@ export function ComparisonCell({ kv, row, cell, busy, onOffer }: Props) {
   }
 
   const action = isGap ? 'Add' : 'Replace'
-  const canOpen = ['found', 'deleted', 'destroyed'].includes(cell.state)
+  const canOpen = ['found', 'empty', 'deleted', 'destroyed'].includes(cell.state)
   const status = <Status row={row} cell={cell} />
 
   return (
@@ -53,13 +55,13 @@ export function ComparisonCell({ kv, row, cell, busy, onOffer }: Props) {
   )
 }
 
-const unknownLabels = { deleted: 'Deleted', destroyed: 'Destroyed', denied: 'No access', failed: 'Read failed' }
+const labels = { missing: 'Missing', empty: 'Empty', deleted: 'Deleted', destroyed: 'Destroyed', denied: 'No access', failed: 'Read failed' }
 
 const names = (columns: string[]) => columns.map((column) => visible(column.replace(/\/$/, ''))).join(', ')
 
 function Status({ row, cell }: { row: Row; cell: Cell }) {
-  if (cell.state === 'missing') return <Badge kind="bad">Missing</Badge>
-  if (cell.state !== 'found') return <Badge>{unknownLabels[cell.state]}</Badge>
+  if (cell.state === 'denied' || cell.state === 'failed') return <Badge>{labels[cell.state]}</Badge>
+  if (cell.state !== 'found') return <Badge kind={row.hasGap ? 'bad' : undefined}>{labels[cell.state]}</Badge>
   if (row.key === undefined) return 'No keys'
   if (cell.sharedWith.length > 0) return <Badge kind="warn">{`Shared with ${names(cell.sharedWith)}`}</Badge>
 

@@ -37,14 +37,29 @@ test('suggests environments in the order of promotion', () => {
 
 test.each([
   ['1', '"1"', true],
-  ['null', '""', true],
+  ['0', 'false', true],
   ['9007199254740993', '9007199254740992', true],
   ['{"a":1,"b":2}', '{"b":2,"a":1}', false],
 ])('%s and %s differ: %s', (a, b, differs) => {
   expect(rows(found(`{"k":${a}}`), found(`{"k":${b}}`))).toMatchObject([{ hasGap: false, cells: [{ equalTo: differs ? [] : ['prod/'] }, {}] }])
 })
 
-test.each(['denied', 'failed', 'deleted', 'destroyed'] as const)('a %s secret is not a gap, a match or a target', (state) => {
+test.each(['deleted', 'destroyed'] as const)('a %s secret is a gap while another column has it, but not a target', (state) => {
+  const all = [...rows(found('{"k":1}'), without(state)), ...rows(without(state), without(state))]
+  expect(all.map((row) => row.hasGap)).toEqual([true, false])
+  expect(all.flatMap((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)))).toEqual([])
+})
+
+test.each(['""', '" \\n"', 'null'])('the value %s is a gap, and not a source', (empty) => {
+  const all = rows(found(`{"a":"x","b":${empty}}`), found(`{"a":${empty}}`, 'prod'))
+  expect(all).toMatchObject([
+    { hasGap: true, hasUnknown: false, cells: [{ state: 'found' }, { state: 'empty' }] },
+    { hasGap: true, cells: [{ state: 'empty' }, { state: 'missing' }] },
+  ])
+  expect(all.map((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)).length)).toEqual([1, 0])
+})
+
+test.each(['denied', 'failed'] as const)('a %s secret is not a gap, a match or a target', (state) => {
   const all = [...rows(found('{"k":1}'), without(state)), ...rows(without(state), without(state))]
   expect(all.map((row) => row.hasGap || row.cells.some((cell) => cell.equalTo.length > 0))).toEqual([false, false])
   expect(all.flatMap((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)))).toEqual([])

@@ -6,8 +6,8 @@ import type { Reading, SecretSet } from './read'
 export interface Cell {
   column: string
   reading: Reading
-  /** The state of the key, which can be missing from a secret that was found. */
-  state: Reading['state']
+  /** The state of the key, which can be missing or empty in a secret that was found. */
+  state: Reading['state'] | 'empty'
   isPassword: boolean
   /** The other columns that have this value. */
   equalTo: string[]
@@ -29,6 +29,11 @@ export interface Row {
 /** Whether one of two columns is production and the other is not. Two regions of production may share a password. */
 export const crossesProduction = (a: string, b: string) => isProduction(a) !== isProduction(b)
 
+const isEmpty = (value: unknown) => value === null || (typeof value === 'string' && value.trim() === '')
+
+/** Whether the key has no value, in a secret that can be given one. */
+export const isFillable = (cell: Cell) => cell.state === 'missing' || cell.state === 'empty'
+
 function cellsOf({ name, readings }: SecretSet, columns: string[], key: string | undefined): Cell[] {
   const entries = readings.map((reading, index) => {
     const column = columns[index] ?? ''
@@ -36,6 +41,8 @@ function cellsOf({ name, readings }: SecretSet, columns: string[], key: string |
     if (!Object.hasOwn(reading.data, key)) return { column, reading, state: 'missing' as const }
 
     const value = reading.data[key]
+    if (isEmpty(value)) return { column, reading, state: 'empty' as const }
+
     return { column, reading, state: reading.state, value, passwords: passwordsIn(name, key, value) }
   })
 
@@ -50,14 +57,17 @@ function cellsOf({ name, readings }: SecretSet, columns: string[], key: string |
 
 function rowOf(secret: SecretSet, columns: string[], key?: string): Row {
   const cells = cellsOf(secret, columns, key)
+  // A secret that no column can read any more was retired, and leaves no gap.
+  const isInUse = secret.readings.some((reading) => reading.state === 'found')
+  const hasDeleted = cells.some((cell) => cell.state === 'deleted' || cell.state === 'destroyed')
   return {
     id: JSON.stringify([secret.name, key]),
     secret: secret.name,
     key,
     cells,
-    hasGap: cells.some((cell) => cell.state === 'missing'),
+    hasGap: cells.some(isFillable) || (isInUse && hasDeleted),
     sharesPassword: cells.some((cell) => cell.sharedWith.length > 0),
-    hasUnknown: cells.some((cell) => cell.state !== 'found' && cell.state !== 'missing'),
+    hasUnknown: cells.some((cell) => cell.state !== 'found' && !isFillable(cell)),
   }
 }
 
@@ -70,7 +80,7 @@ export function rowsOf(secret: SecretSet, columns: string[]): Row[] {
 
 /** The cells whose value can fill a gap. The nearest on its left is first, as staging is for prod. */
 export function sourcesFor({ key, cells }: Row, target: Cell): Cell[] {
-  if (key === undefined || target.state !== 'missing') return []
+  if (key === undefined || !isFillable(target)) return []
 
   const index = cells.indexOf(target)
   const others = [...cells.slice(0, index).reverse(), ...cells.slice(index + 1)]
