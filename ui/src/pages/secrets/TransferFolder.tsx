@@ -6,9 +6,17 @@ import { useMay } from '../../api/queries'
 import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
-import { transferFolder } from './folder'
+import { type Transferred, transferFolder } from './folder'
 import { asFolder, at, badPathHint, isBadPath, type Kv } from './kv'
 import { moveQuestion } from './moveQuestion'
+import { namePaths } from './PathList'
+
+function describe({ count, existing, skipped }: Transferred, verb: string, destination: string) {
+  const sentences = [`${counted(count, 'secret')} ${verb} to ${destination}.`]
+  if (existing > 0) sentences.push(`${counted(existing, 'secret was', 'secrets were')} already there.`)
+  if (skipped.length > 0) sentences.push(`Skipped ${counted(skipped.length, 'deleted secret')}: ${namePaths(skipped)}.`)
+  return sentences.join(' ')
+}
 
 /** Copies or moves a folder, or `only` some of its secrets. It shows its progress, and can be stopped. */
 export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: string; only?: string[]; onClose: () => void }) {
@@ -30,10 +38,10 @@ export function TransferFolder({ kv, folder, only, onClose }: { kv: Kv; folder: 
     const control = new AbortController()
     stop.current = control
     try {
-      const count = await transferFolder(kv, folder, to, move, { signal: control.signal, only, tell: (step, done, of) => setProgress({ step, done, of }) })
-      toast(`${counted(count, 'secret')} ${what === 'copy' ? 'copied' : 'moved'} to ${to || kv.mount}`)
+      const result = await transferFolder(kv, folder, to, move, { signal: control.signal, only, tell: (step, done, of) => setProgress({ step, done, of }) })
+      toast(describe(result, what === 'copy' ? 'copied' : 'moved', to || kv.mount), result.skipped.length > 0 ? 'bad' : 'info')
       onClose()
-      void navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: to } })
+      if (result.count + result.existing > 0) void navigate({ to: '/secrets/$mount/list/$', params: { mount: kv.mount, _splat: to } })
     } catch (e) {
       if (!control.signal.aborted) throw e
       throw new Error(`Stopped. No secret was lost. To continue, choose ${what === 'copy' ? 'Copy' : 'Move'} again.`)

@@ -12,6 +12,7 @@ export const moveQuestion = (from: string, to: string, deletion: Deletion): Ques
     <>
       The old path is deleted once its copy is verified. Applications that read the old path will fail. Access that was given there stays with the old path.
       Versions that expire start their period again.
+      {deletion.kv.v2 && ' Versions are renumbered from 1, so a client that pins a version can get another value, or none.'}
       <DeletionImpact {...deletion} />
     </>
   ),

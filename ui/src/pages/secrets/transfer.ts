@@ -11,6 +11,10 @@ export async function copySecret(kv: Kv, from: string, to: string) {
   if (!kv.v2) return writeSecret(kv, to, (await readSecret(kv, from)).data ?? {}, 0)
   const about = await settings(kv, from)
   const versions = readable(about)
+  if (hasOnlyMetadata(about)) {
+    await writeIn('kv-v2', kv.mount, `metadata/${to}`, carried(about), checked)
+    return
+  }
   if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete a version first.`)
 
   // delete_version_after applies only to later writes. It is set after the permanent versions, so that their copies do not expire.
@@ -84,6 +88,7 @@ export async function isCopy(kv: Kv, from: string, to: string): Promise<boolean>
   if (!kv.v2) return same((await readSecret(kv, from)).data, (await readSecret(kv, to)).data)
   const [a, b] = await Promise.all([settings(kv, from), settings(kv, to)])
   const [old, made] = [readable(a), readable(b)]
+  if (hasOnlyMetadata(a) !== hasOnlyMetadata(b)) return false
   if (old.length !== made.length || !same(carried(a), carried(b))) return false
   for (const [i, version] of old.entries()) {
     const [was, is] = await Promise.all([readSecret(kv, from, version), readSecret(kv, to, made[i])])
@@ -95,6 +100,9 @@ export async function isCopy(kv: Kv, from: string, to: string): Promise<boolean>
 export const exists = async (kv: Kv, path: string) => !(await ifFree(at.metadata(kv, path)))
 
 const settings = (kv: Kv, path: string): Promise<Metadata> => request<{ data: Metadata }>('GET', at.metadata(kv, path)).then((a) => a.data)
+
+/** Whether no version was ever written. */
+const hasOnlyMetadata = (about: Metadata) => about.current_version === 0
 
 const defaultSettings = { custom_metadata: {}, max_versions: 0, cas_required: false, delete_version_after: '0s' }
 
