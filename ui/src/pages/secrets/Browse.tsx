@@ -15,6 +15,7 @@ import { FolderMenu } from './FolderMenu'
 import { asFolder, at, type Kv, names as namesOf, useAddress } from './kv'
 import { OpenPath } from './OpenPath'
 import { OtherEngine } from './OtherEngine'
+import { UndoDeletions } from './UndoDeletion'
 import './secrets.css'
 
 const Compare = lazy(() => import('./compare/Compare'))
@@ -83,6 +84,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
           </Link>
         )}
       </PageHead>
+      <UndoDeletions kv={kv} folder={folder} />
       {isForbidden(error) ? (
         <UnlistedFolder mount={kv.mount} folder={folder} error={error} />
       ) : error ? (

@@ -2,8 +2,10 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
 import type { Confirmed } from '../../api/permits'
 import { allows, type Capability, capabilities } from '../../api/queries'
+import { unlessForbidden } from '../../api/records'
 import { Button, Confirm, CopyButton, counted, toast } from '../../kit'
 import { DeletionImpact } from '../kubernetes/DeletionImpact'
+import { hasLiveVersion } from './folderDeletion'
 import { at, type Kv, removeAll, removeLatest } from './kv'
 import { PathList } from './PathList'
 import type { Selection } from './selection'
@@ -48,14 +50,36 @@ export function BulkActions({ kv, folder, selection }: Props) {
       )}
       {dialog?.kind === 'transfer' && <TransferFolder kv={kv} folder={folder} only={dialog.names} onClose={close} />}
       {dialog && dialog.kind !== 'transfer' && (
-        <BulkDelete {...{ kv, folder, selection }} names={dialog.names} forGood={dialog.kind === 'purge'} onClose={close} />
+        <BulkDelete {...{ kv, folder, selection }} names={dialog.names} forGood={dialog.kind === 'purge'} mayCheck={may('metadata', 'read')} onClose={close} />
       )}
     </>
   )
 }
 
+interface DeleteProps extends Props {
+  names: string[]
+  forGood: boolean
+  /** Whether the token may read the metadata, which shows if a secret has a version to delete. */
+  mayCheck: boolean
+  onClose: () => void
+}
+
+/** The server responds the same whether or not there was a version to delete. */
+interface Tally {
+  deleted: number
+  skipped: number
+  unchecked: number
+}
+
+function describe({ deleted, skipped, unchecked }: Tally) {
+  if (unchecked > 0) return `${counted(deleted + skipped + unchecked, 'secret has', 'secrets have')} no current version now.`
+
+  const outcome = `${counted(deleted, 'secret')} deleted.`
+  return skipped > 0 ? `${outcome} ${counted(skipped, 'secret')} had no current version.` : outcome
+}
+
 /** Deletes one secret after another, and stops at the first error or when the dialog closes. The rest stay selected. */
-function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & { names: string[]; forGood: boolean; onClose: () => void }) {
+function BulkDelete({ kv, folder, selection, names, forGood, mayCheck, onClose }: DeleteProps) {
   const client = useQueryClient()
   const [deleted, setDeleted] = useState(0)
   const open = useRef(true)
@@ -65,11 +89,27 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
       open.current = false
     }
   }, [])
+  const tally = useRef<Tally>({ deleted: 0, skipped: 0, unchecked: 0 })
+  const deleteOne = async (path: string, confirmed: Confirmed): Promise<keyof Tally> => {
+    if (forGood) {
+      await removeAll(kv, path, confirmed)
+      return 'deleted'
+    }
+
+    const isLive = mayCheck ? await unlessForbidden(hasLiveVersion(kv, path)) : undefined
+    if (isLive === false) return 'skipped'
+
+    await removeLatest(kv, path, confirmed)
+    return isLive ? 'deleted' : 'unchecked'
+  }
   const run = async (confirmed: Confirmed) => {
     let done = deleted
     try {
-      for (; done < names.length && open.current; setDeleted(++done)) await (forGood ? removeAll : removeLatest)(kv, folder + names[done], confirmed)
-      toast(`${counted(done, 'secret')} deleted.`)
+      for (; done < names.length && open.current; setDeleted(++done)) {
+        const outcome = await deleteOne(folder + names[done], confirmed)
+        tally.current[outcome]++
+      }
+      toast(describe(tally.current))
     } finally {
       selection.set(names.slice(0, done), false)
       void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
@@ -89,7 +129,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
         <PathList paths={names.map((name) => kv.mount + folder + name)} />
         {deleted > 0 && (
           <p role="status">
-            {deleted} of {names.length} deleted. If you cancel, the remaining secrets are kept.
+            {deleted} of {names.length} done. If you cancel, the remaining secrets are kept.
           </p>
         )}
       </div>

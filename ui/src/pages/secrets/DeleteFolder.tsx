@@ -3,13 +3,14 @@ import { useNavigate } from '@tanstack/react-router'
 import { memo, useEffect, useMemo, useState } from 'react'
 import { list } from '../../api/client'
 import type { Confirmed } from '../../api/permits'
-import { allows, capabilities } from '../../api/queries'
+import { allows, capabilities, useNamespace } from '../../api/queries'
 import { Confirm, counted, Loading, Note, Problem, toast } from '../../kit'
 import { visible } from '../../kit/visible'
 import { DeletionImpact } from '../kubernetes/DeletionImpact'
 import { type Count, countFolder, deleteCounted, type FolderDeletion, type Progress } from './folderDeletion'
 import { at, type Kv } from './kv'
-import { PathList } from './PathList'
+import { namePaths, PathList } from './PathList'
+import { offerUndo } from './UndoDeletion'
 import { useUnmountSignal } from './useUnmountSignal'
 
 const ratio = (done: number, of: number) => `${done.toLocaleString('en')} of ${of.toLocaleString('en')}`
@@ -35,6 +36,7 @@ function throttled(tell: Progress['tell']): Progress['tell'] {
 export function DeleteFolder({ kv, folder, permanent, onClose }: FolderDeletion & { onClose: () => void }) {
   const client = useQueryClient()
   const navigate = useNavigate()
+  const namespace = useNamespace()
   const dialogSignal = useUnmountSignal()
   const { mount, v2, own } = kv
   const deletion = useMemo(() => ({ kv: { mount, v2, own }, folder, permanent }), [mount, v2, own, folder, permanent])
@@ -47,13 +49,12 @@ export function DeleteFolder({ kv, folder, permanent, onClose }: FolderDeletion 
     const signal = dialogSignal()
     try {
       const changed = await deleteCounted(deletion, count, confirmed, { signal, tell: throttled((done) => setDeleted(done)) })
-      const outcome = `${counted(count.secrets.length - changed.length, 'secret')} deleted.`
-      if (changed.length > 0) toast(`${outcome} ${describeChanged(changed)}`, 'bad')
-      else toast(outcome)
+      toast(describeOutcome(count, changed), changed.length > 0 ? 'bad' : 'info')
     } catch (problem) {
       if (signal.aborted) toast('Stopped. The remaining secrets are kept.')
       throw problem
     } finally {
+      offerUndo(client, namespace, deletion, count)
       void client.invalidateQueries({ queryKey: ['kv', mount] })
     }
 
@@ -147,13 +148,18 @@ const Summary = memo(function Summary({ deletion, count }: { deletion: FolderDel
 
 function describeEffect({ kv, permanent }: FolderDeletion, secrets: string) {
   if (!permanent)
-    return `This deletes the current version of ${secrets}. The names stay in the list, and a version can be undeleted on its secret’s Versions tab.`
+    return `This deletes the current version of ${secrets}. The names stay in the list. The deletion can be undone on this page until you reload, and later on each secret’s Versions tab.`
   return `This deletes ${secrets}${kv.v2 ? ' with all versions and metadata' : ''}. It cannot be undone.`
 }
 
-function describeChanged([first = '', ...others]: string[]) {
-  const more = others.length > 0 ? ` and ${counted(others.length, 'other')}` : ''
-  return `Kept because of a change after the count: ${visible(first)}${more}.`
+function describeOutcome({ secrets }: Count, changed: string[]) {
+  const deleted = secrets.filter((secret) => secret.isDeleted).length
+  const alreadyDeleted = secrets.length - deleted - changed.length
+
+  const sentences = [`${counted(deleted, 'secret')} deleted.`]
+  if (alreadyDeleted > 0) sentences.push(`${counted(alreadyDeleted, 'secret was', 'secrets were')} already deleted.`)
+  if (changed.length > 0) sentences.push(`Kept because of a change after the count: ${namePaths(changed)}.`)
+  return sentences.join(' ')
 }
 
 /** The folder itself or the nearest one above it that still has secrets, as far as the token can tell. */

@@ -6,7 +6,7 @@ import { limited } from '../../api/limit'
 import type { Confirmed } from '../../api/permits'
 import { allows, capabilities } from '../../api/queries'
 import { recheckAfterSignIn } from '../../api/recheck'
-import { at, isBadPath, isDeleted, type Kv, readCurrent, removeAll, removeLatest, same } from './kv'
+import { at, isBadPath, isDeleted, type Kv, readCurrent, removeAll, removeLatest, same, undelete } from './kv'
 
 export interface FolderDeletion {
   kv: Kv
@@ -19,13 +19,19 @@ export interface FolderDeletion {
 interface State {
   identity?: unknown
   isReadable: boolean
+  /** The current version, in KV 2. */
+  current?: { version: number; created?: string; deletionTime?: string; destroyed?: boolean }
 }
 
-interface CountedSecret {
+export interface CountedSecret {
   path: string
   /** Which request reads the state. Undefined if the token may read neither. */
   source?: 'metadata' | 'data'
   state?: State
+  /** Whether this deletion deleted it. */
+  isDeleted?: boolean
+  /** The version that this deletion deleted, as it was afterwards. */
+  deletedVersion?: State['current']
 }
 
 export interface Count {
@@ -74,25 +80,31 @@ async function listTree({ kv, folder }: FolderDeletion, signal: AbortSignal) {
   return { paths: paths.sort(), unlisted: unlisted.sort() }
 }
 
-async function readState(kv: Kv, { path, source }: CountedSecret, signal: AbortSignal): Promise<State | undefined> {
+async function readState(kv: Kv, { path, source }: CountedSecret, signal?: AbortSignal): Promise<State | undefined> {
   if (!source) return undefined
 
   if (source === 'data') {
-    const { data, version, created } = await readCurrent(kv, path, signal)
+    const { data, version, created, deletionTime, destroyed } = await readCurrent(kv, path, signal)
     if (!data && version === 0) return { isReadable: false }
-    return { identity: kv.v2 ? [created, version] : data, isReadable: !!data }
+    return { identity: kv.v2 ? [created, version] : data, isReadable: !!data, current: kv.v2 ? { version, created, deletionTime, destroyed } : undefined }
   }
 
   try {
     const { data } = await readIn('kv-v2', kv.mount, `metadata/${path}`, { signal })
     const current = data.versions[data.current_version]
     const identity = [data.created_time, data.updated_time, data.current_version]
-    return { identity, isReadable: !!current && !current.destroyed && !isDeleted(current) }
+    if (!current) return { identity, isReadable: false }
+
+    const { created_time: created, deletion_time: deletionTime, destroyed } = current
+    return { identity, isReadable: !destroyed && !isDeleted(current), current: { version: data.current_version, created, deletionTime, destroyed } }
   } catch (error) {
     if (!isMissing(error)) throw error
     return { isReadable: false }
   }
 }
+
+/** Whether a secret in KV 2 has a current version to delete. It reads the metadata. */
+export const hasLiveVersion = async (kv: Kv, path: string) => !!(await readState(kv, { path, source: 'metadata' }))?.isReadable
 
 /** Whether the deletion would leave the secret as it is. */
 const isDone = (state: State, permanent: boolean) => (permanent ? state.identity === undefined : !state.isReadable)
@@ -135,7 +147,10 @@ export async function countFolder(deletion: FolderDeletion, client: QueryClient,
   return { secrets, denied, unlisted }
 }
 
-/** Returns the paths of the secrets that were kept because they changed after the count. It is safe to repeat after an error. */
+/**
+ * Marks the secrets that it deletes in the count, and returns the paths of those that were kept because they changed after the count.
+ * It is safe to repeat after an error.
+ */
 export async function deleteCounted({ kv, permanent }: FolderDeletion, { secrets }: Count, confirmed: Confirmed, { signal, tell }: Progress) {
   const remove = permanent ? removeAll : removeLatest
   const changed: string[] = []
@@ -150,10 +165,39 @@ export async function deleteCounted({ kv, permanent }: FolderDeletion, { secrets
       return
     }
 
-    if (!isGone) await remove(kv, secret.path, confirmed, token)
+    if (!isGone) {
+      await remove(kv, secret.path, confirmed, token)
+      secret.isDeleted = true
+    }
+
+    // Without the signal, so that a deletion that was stopped can be undone too.
+    if (!permanent && secret.isDeleted) secret.deletedVersion ??= (await readState(kv, secret))?.current
     tell(++deleted, secrets.length)
   }
 
   await forEach(secrets, signal, (secret) => recheckAfterSignIn((token) => checkAndDelete(secret, token)))
+  return changed.sort()
+}
+
+/**
+ * Undeletes the versions that deleteCounted deleted, and returns the paths of the secrets that were left as they are because they changed since.
+ * A version that was undeleted and deleted again has another deletion time, so it stays deleted. It is safe to repeat after an error.
+ */
+export async function undoDeletion(kv: Kv, secrets: CountedSecret[], signal: AbortSignal) {
+  const changed: string[] = []
+
+  await forEach(secrets, signal, async (secret) => {
+    const { path, deletedVersion } = secret
+    if (!secret.isDeleted || !deletedVersion) return
+
+    const now = await readState(kv, secret, signal)
+    if (!same(now?.current, deletedVersion)) {
+      changed.push(path)
+      return
+    }
+
+    await undelete(kv, path, deletedVersion.version)
+    secret.isDeleted = false
+  })
   return changed.sort()
 }

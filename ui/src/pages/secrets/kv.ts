@@ -25,6 +25,7 @@ export interface Secret {
   data: Data | null
   version: number
   deleted?: boolean
+  deletionTime?: string
   destroyed?: boolean
   created?: string
 }
@@ -111,7 +112,14 @@ export async function readSecret(kv: Kv, path: string, version?: number, signal?
   } catch (e) {
     const gone = e instanceof ApiError && e.status === 404 ? (e.data as KvSecret | undefined)?.metadata : undefined
     if (!gone) throw e
-    return { data: null, version: gone.version, deleted: gone.deletion_time !== '', destroyed: gone.destroyed, created: gone.created_time }
+    return {
+      data: null,
+      version: gone.version,
+      deleted: gone.deletion_time !== '',
+      deletionTime: gone.deletion_time,
+      destroyed: gone.destroyed,
+      created: gone.created_time,
+    }
   }
 }
 
