@@ -15,6 +15,7 @@ import * as emptyCluster from './empty-cluster.mjs'
 import * as everyPage from './every-page.mjs'
 import * as externalServices from './external-services.mjs'
 import * as fieldErrors from './field-errors.mjs'
+import * as folderOutcomes from './folder-outcomes.mjs'
 import * as formDefaults from './form-defaults.mjs'
 import * as generatedForms from './generated-forms.mjs'
 import * as gettingStarted from './getting-started.mjs'
@@ -29,6 +30,7 @@ import * as listSummaries from './list-summaries.mjs'
 import * as mfa from './mfa.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as outage from './outage.mjs'
+import * as outcomes from './outcomes.mjs'
 import * as performance from './performance.mjs'
 import * as pki from './pki.mjs'
 import * as pkiEngine from './pki-engine.mjs'
@@ -173,6 +175,18 @@ const parts = {
     ['Kubernetes', kubernetes.consumers],
     ['Kubernetes: workloads and last readers', kubernetes.workloads],
     ['Kubernetes: before a deletion', kubernetes.beforeDeletion],
+    ['outcomes: counts of a copy and a deletion', folderOutcomes.counts],
+    ['outcomes: a move with only metadata', folderOutcomes.move],
+    ['outcomes: undo a folder’s deletion', folderOutcomes.undo],
+    ['outcomes: undo without access to metadata', folderOutcomes.undoWithoutMetadata],
+    ['outcomes: transit', outcomes.transit],
+    ['outcomes: an edit clears a check', outcomes.typedChecks],
+    ['outcomes: an expired certificate', outcomes.expiredCertificate],
+    ['outcomes: nodes under a new leader', outcomes.newLeader],
+    ['outcomes: a child token', outcomes.childToken],
+    ['outcomes: audit filters and denials', outcomes.auditLog],
+    ['outcomes: a parent’s second factor', outcomes.inheritedMethod],
+    ['outcomes: deleted and empty values are gaps', outcomes.gaps],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', smallScreen.operatorPages],
     ['reports: who has access', reports.who],
