@@ -2,11 +2,13 @@ package sys
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"uuid"
 
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/engine"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -16,9 +18,9 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/remount). A mount's data
 // is stored by its UUID, so a move is one write of the mount table. Its leases and tokens name the old
 // path, and are revoked in the background.
-func remountRoutes(leases Leases) []engine.Route {
+func remountRoutes(leases Leases, quotas *quota.Store) []engine.Route {
 	write := func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		return remount(ctx, c, req, leases)
+		return remount(ctx, c, req, leases, quotas)
 	}
 	return []engine.Route{
 		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(write), Fields: []engine.Field{
@@ -68,7 +70,7 @@ const keptMoves = 64
 
 func movesKey(ns string) string { return "ns/" + ns + "/moves" }
 
-func remount(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
+func remount(ctx context.Context, c *call.Call, req *engine.Request, leases Leases, quotas *quota.Store) (*engine.Response, error) {
 	from, err := mount.CleanPath(req.Data.String("from"))
 	if err != nil {
 		return nil, err
@@ -89,6 +91,15 @@ func remount(ctx context.Context, c *call.Call, req *engine.Request, leases Leas
 	if err := table.Move(from, to); err != nil {
 		return nil, err
 	}
+
+	err = quotas.Move(ctx, c.Tx, c.Here.Path+from, c.Here.Path+to)
+	if conflict, isConflict := errors.AsType[*quota.ConflictError](err); isConflict {
+		return nil, engine.Invalidf("cannot remount %q to %q: %v: choose another path, or delete one of these quotas", from, to, conflict)
+	}
+	if err != nil {
+		return nil, err
+	}
+
 	var kept moves
 	if _, err := storage.GetJSON(ctx, c.Tx, movesKey(c.Namespace), &kept); err != nil {
 		return nil, err

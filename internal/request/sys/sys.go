@@ -107,7 +107,7 @@ func (c *Config) systemRoutes() []engine.Route {
 		lockoutRoutes{c.Lockouts}.routes(),
 		leaseRoutes{c.Leases}.routes(),
 		specRoutes{c.Version}.routes(),
-		remountRoutes(c.Leases),
+		remountRoutes(c.Leases, c.Quotas),
 		pluginRoutes{c.Mounts, c.Plugins}.routes(),
 		passwordRoutes(),
 		eventRoutes(),
