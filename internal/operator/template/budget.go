@@ -102,7 +102,7 @@ func instrumentTemplate(root *parse.ListNode) error {
 }
 
 // instrumentList inserts step before each action of list, and tick at the start of each loop body, recursively.
-// A {{template}} action gets calls that track its nesting instead of step.
+// A {{template}} action gets calls that track its nesting instead of step. An action that prints also gets insertPrint.
 func instrumentList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
 	if list == nil {
 		return nil
@@ -124,6 +124,8 @@ func instrumentList(list *parse.ListNode, nesting int, tick, step parse.Node) er
 			leave := parseBudgetCall(fmt.Sprint(nestName, " ", -nesting))
 			guarded = append(guarded, enter, node, leave)
 			continue
+		case *parse.ActionNode:
+			insertPrint(n)
 		case *parse.RangeNode:
 			branch = n.BranchNode
 			inner = nesting + rangeNesting

@@ -42,8 +42,8 @@ func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 		"join":       join,
 		"indent":     func(spaces int, v any) (string, error) { return indent(spaces, textOf(v)) },
 		"nindent":    func(spaces int, v any) (string, error) { return nindent(spaces, textOf(v)) },
-		"print":      fmt.Sprint,
-		"println":    fmt.Sprintln,
+		"print":      func(values ...any) string { return fmt.Sprint(encodeCollections(values)...) },
+		"println":    func(values ...any) string { return fmt.Sprintln(encodeCollections(values)...) },
 		"printf":     printf,
 		"html":       func(v any) string { return html.EscapeString(textOf(v)) },
 		"js":         func(v any) string { return texttemplate.JSEscapeString(textOf(v)) },
@@ -192,5 +192,5 @@ func printf(format string, values ...any) (string, error) {
 	if wide.MatchString(format) {
 		return "", errors.New("a printf width or precision cannot be \"*\" or a number above 999")
 	}
-	return limit.Printf(format, values...)
+	return limit.Printf(format, encodeCollections(values)...)
 }

@@ -140,6 +140,7 @@ func render(base *texttemplate.Template, key, text string, data map[string]any, 
 	budget.nesting = 0 // an earlier key may have failed inside a call
 	// These are added after parsing, so that a template cannot call them itself.
 	parsed.Funcs(texttemplate.FuncMap{tickName: budget.chargeIteration, callName: budget.chargeCall, stepName: budget.chargeStep, nestName: budget.chargeNesting})
+	parsed.Funcs(texttemplate.FuncMap{printName: printed})
 	parsed.Funcs(templateguard.Funcs(func() bool { return false }))
 	out := &output{budget: budget, bytes: []byte{}}
 	if err := parsed.Execute(out, data); err != nil {
