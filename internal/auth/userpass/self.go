@@ -3,9 +3,13 @@ package userpass
 import (
 	"context"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/internal/engine"
 )
+
+// minOwnPassword is in characters. It does not apply to a password that an administrator sets, because Vault accepts any.
+const minOwnPassword = 12
 
 type ownUser struct {
 	Username string `json:"username"`
@@ -32,7 +36,7 @@ func (m *Method) selfRoutes() []engine.Route {
 					Name: "current_password",
 					Help: "The current password. A wrong password counts toward user lockout, as a failed login does.",
 				},
-				{Name: "password", Help: "The new password, of at most 72 bytes."},
+				{Name: "password", Help: "The new password, of at least 12 characters and at most 72 bytes."},
 			},
 			Write: m.changeOwnPassword,
 			Login: callerName,
@@ -79,6 +83,8 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 		return nil, engine.Invalidf("current_password is required")
 	case next == "":
 		return nil, engine.Invalidf("password is required: provide the new password")
+	case utf8.RuneCountInString(next) < minOwnPassword:
+		return nil, engine.Invalidf("password is too short: use at least %d characters", minOwnPassword)
 	}
 	if err := checkNewPassword(next); err != nil { // before the password check, so this error cannot reveal its result
 		return nil, err

@@ -142,7 +142,7 @@ func TestLoginAfterANewPasswordSurvivesTheSweep(t *testing.T) {
 
 func TestOwnPasswordKeepsOnlyThatSession(t *testing.T) {
 	for path, body := range map[string]string{
-		"auth/userpass/self/password": `{"current_password":"right","password":"other"}`,
+		"auth/userpass/self/password": `{"current_password":"right","password":"another password"}`,
 		ada + "/password":             `{"password":"other"}`,
 	} {
 		run(t, func(_ *testing.T, s server) {

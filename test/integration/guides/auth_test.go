@@ -98,9 +98,9 @@ func setUpGitHubLogin(t *testing.T, s *session, mux *http.ServeMux) {
 func setUpUserpassLogin(t *testing.T, s *session) {
 	const login = "vault write -field=token auth/userpass/login/ada password="
 	s.before["Unlock a user"] = func() {
-		s.run(t, "VAULT_TOKEN=$("+login+"@password.txt) vault write auth/userpass/self/password current_password=@password.txt password=changed")
-		basicExpect(t, s, strings.Repeat(login+"wrong\n", 5)+login+"changed", "…(HTTP 403)")
+		s.run(t, "VAULT_TOKEN=$("+login+"@password.txt) vault write auth/userpass/self/password current_password=@password.txt password=changed-password")
+		basicExpect(t, s, strings.Repeat(login+"wrong\n", 5)+login+"changed-password", "…(HTTP 403)")
 	}
-	s.before["Remove a user"] = func() { s.run(t, "ADA=$("+login+"changed)") }
+	s.before["Remove a user"] = func() { s.run(t, "ADA=$("+login+"changed-password)") }
 	basicExpectAtEnd(t, s, "VAULT_TOKEN=$ADA vault token lookup", "…(HTTP 403)")
 }

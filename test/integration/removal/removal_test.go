@@ -150,7 +150,7 @@ func (a *account) path() string {
 	return "auth/" + a.method + "/" + folder + "/" + a.name
 }
 
-func password(n int) string { return fmt.Sprint("password-", n) }
+func password(n int) string { return fmt.Sprint("long-password-", n) }
 
 func (r *run) newLife(a *account) {
 	r.lives++

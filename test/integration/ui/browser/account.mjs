@@ -21,15 +21,15 @@ async function changePassword(page, current, next, repeated = next) {
 export const password = withSampleData(async () => {
   const page = await openAsAda('?namespace=staff')
   await openAccount(page)
-  await changePassword(page, first, 'new one', 'new on')
+  await changePassword(page, first, 'a new password', 'a new passwor')
   await page.getByRole('alert').filter({ hasText: 'do not match' }).waitFor()
-  await changePassword(page, 'wrong', 'new one')
+  await changePassword(page, 'wrong', 'a new password')
   await page.getByRole('alert').filter({ hasText: 'Current password is wrong' }).waitFor()
   await both(page, 'account')
   const other = (await api('POST', 'staff/auth/userpass/login/ada', { password: first }, '')).auth.client_token
-  await changePassword(page, first, ' new “one” ')
+  await changePassword(page, first, ' new “password” ')
   await page.getByText('Password changed.').waitFor()
-  equal([await logsIn('staff/', first), await logsIn('staff/', ' new “one” '), await logsIn('', first)], [false, true, true], 'logins')
+  equal([await logsIn('staff/', first), await logsIn('staff/', ' new “password” '), await logsIn('', first)], [false, true, true], 'logins')
 
   equal(await api('GET', 'staff/auth/token/lookup-self', undefined, other).then(() => true, () => false), false, 'her other session')
   await page.reload()

@@ -40,7 +40,7 @@ export function Password({ loginPath, namespace }: { loginPath: string; namespac
 const empty = { current_password: '', password: '', repeat: '' }
 const fields = [
   { name: 'current_password', label: 'Current password', autoComplete: 'current-password' },
-  { name: 'password', label: 'New password', autoComplete: 'new-password' },
+  { name: 'password', label: 'New password', hint: 'At least 12 characters.', autoComplete: 'new-password' },
   { name: 'repeat', label: 'Repeat the new password', autoComplete: 'new-password' },
 ] as const
 
