@@ -81,7 +81,7 @@ async function connect(page, kube) {
   await look(page, 'newcomer-kubernetes')
   await click(page, 'button', 'Save configuration')
   await click(page, 'button', 'Continue')
-  await fill(page, { 'Kubernetes namespace': 'shop', 'Service account': 'web' })
+  await fill(page, { 'Kubernetes namespace': 'shop', 'Service account': 'web', 'Server address': 'http://vault.vault:8200' })
   await look(page, 'newcomer-connect')
   await click(page, 'button', 'Create policy and role')
   await page.getByText('The policy and the role are created').waitFor()
@@ -103,12 +103,12 @@ async function connectFromGit(page, kube) {
   await api('POST', 'auth/kubernetes/role/platform', { bound_service_account_names: 'vault-config', bound_service_account_namespaces: 'vault', audience: 'strongroom', token_policies: 'strongroom-admin' }, admin, node)
   await kube.run('apply -f -', readFileSync(new URL('../../../../examples/gitops/manifests/platform-login.yaml', import.meta.url)))
   const path = encodeURIComponent(`it's: "$\{no`)
-  await api('POST', `secret/data/${path}`, { data: { 'a b': '1', a_b: '2', no: '3', Metadata: '4', "o'k": '5' } }, admin, node)
+  await api('POST', `secret/data/${path}`, { data: { 'a b': '1', a_b: '2', no: '3', Metadata: '4', "o'k": '5', smtp: { Host: 'mail', Port: 25 }, hosts: ['a', 'b'] } }, admin, node)
   await page.goto(`${node}/ui/secrets/secret%2F/show/${path}?tab=use`)
   await fill(page, { 'Kubernetes namespace': '123' })
   await click(page, 'button', 'Keep them in Git')
   await look(page, 'newcomer-git')
-  equal(await sync(page, 'Download the manifests', kube, '123', 'it-s-no'), { a_b_2: '1', a_b: '2', no: '3', Metadata: '4', o_k: '5' }, 'the Secret from Git')
+  equal(await sync(page, 'Download the manifests', kube, '123', 'it-s-no'), { a_b_2: '1', a_b: '2', no: '3', Metadata: '4', o_k: '5', smtp: '{"Host":"mail","Port":25}', hosts: '["a","b"]' }, 'the Secret from Git')
 }
 
 export async function firstApplication() {
@@ -177,7 +177,7 @@ export const noWiderAccess = withSampleData(async () => {
   }
   await role.selectOption('new')
   for (const [name, error] of [['old', 'role old already exists'], ['payments', 'policy payments already exists'], ['planned', 'the group “others”']]) {
-    await fill(page, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': name })
+    await fill(page, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': name, 'Server address': 'http://vault.vault:8200' })
     await click(page, 'button', 'Create policy and role')
     await alert(page, error)
   }
@@ -193,13 +193,13 @@ export const noWiderAccess = withSampleData(async () => {
 
   const write = ['create', 'read', 'update']
   const blind = await enter(await tokenWith({ 'apps/secret/*': ['read'], 'apps/auth/k3s/*': write, 'apps/sys/policies/*': write }), tab('stripe'))
-  await fill(blind, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': 'planned' })
+  await fill(blind, { 'Kubernetes namespace': 'shop', 'Name of the role and policy': 'planned', 'Server address': 'http://vault.vault:8200' })
   await click(blind, 'button', 'Create policy and role')
   await blind.getByRole('alertdialog').getByText('could not be checked').waitFor()
 
   await post('secret/data/teams/payments/*', { data: { a: 'b' } })
   const limited = await enter(await tokenWith({ 'apps/secret/data/*': ['read'] }), tab('*'))
-  await fill(limited, { 'Kubernetes namespace': 'shop' })
+  await fill(limited, { 'Kubernetes namespace': 'shop', 'Server address': 'http://vault.vault:8200' })
   await limited.getByText('would read this path as a pattern').waitFor()
   await absent(limited.getByRole('group', { name: 'Policy', exact: true }), 'policies with a wildcard')
 }, ['apps'])

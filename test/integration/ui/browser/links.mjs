@@ -29,6 +29,7 @@ export const shared = withSampleData(async () => {
   const snippet = (name) => page.getByRole('group', { name, exact: true }).innerText()
   for (const name of ['Command line', 'HTTP API']) check((await run(await snippet(name))).includes('of-team-a'), `the snippet "${name}" reads another secret`)
   await page.getByLabel('Kubernetes namespace').fill('shop')
+  await page.getByLabel('Server address').fill('http://vault.vault:8200')
   await expect(page.getByRole('group', { name: 'VaultSecret manifest', exact: true }), 'the manifest').toHaveText(/\n {4}namespace: 'team-a'\n/, { useInnerText: true })
   await both(page, 'use-in-a-namespace')
 

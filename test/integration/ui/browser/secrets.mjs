@@ -211,6 +211,7 @@ export async function manifest() {
   await page.getByLabel('Role', { exact: true }).selectOption('other')
   await page.getByLabel('Name of the role').fill('longhorn-role')
   await page.getByLabel('Kubernetes namespace', { exact: true }).fill('longhorn-system')
+  await page.getByLabel('Server address').fill('http://vault.vault:8200')
   const shown = page.getByLabel('VaultSecret manifest', { exact: true })
   for (const want of ['kind: VaultSecret', "namespace: 'longhorn-system'", "role: 'longhorn-role'", "path: 'secret/storage/longhorn-r2'", "version: '2'"]) {
     await expect(shown, 'the manifest').toContainText(want)

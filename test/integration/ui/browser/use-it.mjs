@@ -1,7 +1,8 @@
 // The tab "Use it" shows a command and a pod's setting that deliver the secret as variables.
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { absent, api, both, enter, eventually, expect, keys } from './lib.mjs'
+import { fill, look, withMount } from './form-lib.mjs'
+import { absent, api, both, button, enter, eventually, expect, keys } from './lib.mjs'
 import { run } from './links.mjs'
 
 const command = (page) => page.getByRole('group', { name: 'Run a program with the keys as variables' })
@@ -43,6 +44,7 @@ export async function runAndEnvFrom() {
     await absent(command(page), 'a command that would read another secret')
 
     await page.getByLabel('Kubernetes namespace').fill('shop')
+    await page.getByLabel('Server address').fill('http://vault.vault:8200')
     await page.getByLabel('Name of the Secret').fill('shop-db')
     await expect(page.getByRole('group', { name: 'In the pod’s container' })).toHaveText("envFrom: - secretRef: name: 'shop-db'")
     await both(page, 'use-it-env-from')
@@ -50,3 +52,23 @@ export async function runAndEnvFrom() {
     await api('DELETE', 'sys/namespaces/running')
   }
 }
+
+/** Through a port-forward, nothing says where the operator reaches the server. */
+export const serverAddress = () => withMount('addressed', 'kv', async () => {
+  await api('POST', 'addressed/db', { a: 'b' })
+  const page = await enter(keys.root, '/secrets/addressed%2F/show/db?tab=use')
+  await page.evaluate(() => localStorage.clear())
+  await page.reload()
+
+  await page.getByLabel('Role', { exact: true }).selectOption('other')
+  await fill(page, { 'Kubernetes namespace': 'shop', 'Name of the role': 'shop' })
+  await expect(page.getByLabel('Server address')).toHaveValue('')
+  await expect(button(page, 'Download the manifest')).toBeDisabled()
+  await look(page, 'use-it-address')
+
+  await fill(page, { 'Server address': 'https://secrets.platform:8200' })
+  await expect(page.getByRole('group', { name: 'VaultSecret manifest', exact: true })).toContainText("address: 'https://secrets.platform:8200'")
+  await button(page, 'Download the manifest').click()
+  await page.reload()
+  await expect(page.getByLabel('Server address')).toHaveValue('https://secrets.platform:8200')
+})

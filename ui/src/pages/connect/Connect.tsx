@@ -40,6 +40,7 @@ export function Connect({ source }: { source: Source }) {
   const enabled = form.methods.includes(app.mount)
   const texts = previews(mode, source, app)
   const submit = async (guard: Guard) => {
+    form.rememberAddress()
     if (mode === 'git') await checkName(source, app).catch((e) => isForbidden(e) || Promise.reject(e))
     if (mode !== 'create')
       return save(`${app.namespace}-${app.name}.yaml`, isNew ? Object.values(texts).join('---\n') : vaultSecret(source, app), 'application/yaml')
@@ -123,10 +124,15 @@ function ApplicationFields({ form, mode }: { form: ApplicationForm; mode: Mode }
       <TextField label="Name of the Secret" hint="The manifest replaces a VaultSecret of this name." required {...bind('name')} />
       {!listed && <TextField label={form.isNew ? 'Name of the role and policy' : 'Name of the role'} field="role" required {...bind('role')} />}
       {form.missing && <Note kind="warn">There is no role {rolePath(app)}.</Note>}
+      <TextField
+        label="Server address"
+        hint="As the operator reaches it. For servers in the same Kubernetes cluster, that is their Service: http://SERVICE.NAMESPACE:8200, or https:// with TLS."
+        required
+        {...bind('address')}
+      />
       <details className="fold">
-        <summary>More settings {(problems.address || problems.mount || problems.vaultAuth) && <Badge kind="bad">invalid</Badge>}</summary>
+        <summary>More settings {(problems.mount || problems.vaultAuth) && <Badge kind="bad">invalid</Badge>}</summary>
         <div className="stack">
-          <TextField label="Server address" hint="As the operator reaches it." required {...bind('address')} />
           {!listed && <TextField label="Path of the auth method" required {...bind('mount')} />}
           <TextField label="Audience" hint="Must match the role’s. Leave it empty for a role without one." {...bind('audience')} />
           {(mode === 'git' || problems.vaultAuth) && (

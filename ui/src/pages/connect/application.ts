@@ -48,7 +48,7 @@ export function validate(app: Application, isNew: boolean): Problems {
     ...(!(isNew ? isName(app.role) : app.role) && { role: nameRule }),
     ...(!isName(app.name) && { name: nameRule }),
     ...(app.mount.split('/').includes('') && { mount: 'Enter a path without outer slashes, such as kubernetes.' }),
-    ...(!/^https?:\/\/\S+$/.test(app.address) && { address: 'Enter a URL that starts with http:// or https://.' }),
+    ...(!/^https?:\/\/[^\s?#@]+$/.test(app.address) && { address: 'Enter a URL that starts with http:// or https://, without “?”, “#” or “@”.' }),
     ...(!(isLabel(authNamespace) && isName(authName)) && { vaultAuth: 'Enter NAMESPACE/NAME.' }),
   }
 }

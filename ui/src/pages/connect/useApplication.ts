@@ -5,6 +5,7 @@ import { allows, capabilities, mounts, useMay } from '../../api/queries'
 import { settings } from '../auth/methods'
 import { at } from '../secrets/kv'
 import { type Application, kubeName, rolePath, type Source, validate } from './application'
+import { useOperatorAddress } from './operatorAddress'
 
 const whoPath = 'sys/access/who'
 
@@ -41,6 +42,7 @@ export function useRoles({ kv, path, namespace }: Source) {
 export function useApplication(source: Source) {
   const found = useRoles(source)
   const { methods, roles } = found
+  const address = useOperatorAddress()
   const [chosen, choose] = useState<string>()
   const [edits, setEdits] = useState<Partial<Application>>({})
   const proposed = roles.find(({ rule, capabilities }) => rule === at.data(source.kv, source.path) && capabilities.join() === 'read')
@@ -56,7 +58,7 @@ export function useApplication(source: Source) {
   const path = rolePath({ mount, role })
   const stored = useQuery({ ...settings(path), enabled: useMay(!isNew && role ? path : '', 'read') })
   const audience = isNew ? 'strongroom' : String(stored.data?.audience ?? '')
-  const app: Application = { namespace, serviceAccount, role, mount, audience, name, address: 'http://vault.vault:8200', vaultAuth: 'vault/platform', ...edits }
+  const app: Application = { namespace, serviceAccount, role, mount, audience, name, address: address.proposed, vaultAuth: 'vault/platform', ...edits }
   return {
     ...found,
     app,
@@ -68,6 +70,7 @@ export function useApplication(source: Source) {
     /** The existing role could not be read, so its audience is unknown. */
     unread: !isNew && stored.data === undefined && edits.audience === undefined,
     problems: validate(app, isNew),
+    rememberAddress: () => address.remember(app.address),
     edit: (field: keyof Application, value: string) => {
       choose(choice)
       setEdits({ ...edits, [field]: value.trim() })
