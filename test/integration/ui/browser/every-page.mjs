@@ -1,8 +1,8 @@
 // Visits every page by following links and tabs. No page may show a raw error or value, have an accessibility fault, or be wider than a phone.
 import { readFileSync } from 'node:fs'
-import { api, both, check, enter, equal, keys, sampled, setting, settled } from './lib.mjs'
+import { absent, api, both, check, enter, equal, keys, sampled, setting, settled } from './lib.mjs'
 import { noRawError, noRawValue } from './raw-output.mjs'
-import { adaToken, withSampleData } from './sample-data.mjs'
+import { adaToken, password, withSampleData } from './sample-data.mjs'
 
 /** The routes inside the shell, from the router's source: a new page is walked, or this test fails. */
 const routes = [...readFileSync(new URL('../../../../ui/src/router.tsx', import.meta.url), 'utf8').matchAll(/\bpage\('([^']+)'/g)].map((m) => m[1])
@@ -38,11 +38,15 @@ async function checkAppearance(page, name) {
   await page.setViewportSize({ width: 1280, height: 820 })
 }
 
+const denial = /your token (has no access|is not allowed|may not|needs|cannot)|why was this denied/i
+
 /** Checks the page, and returns its links. */
 async function inspect(page, who, name) {
   await noRawError(page)
   await noRawValue(page)
-  if (!sampled || who !== 'namespace') await checkAppearance(page, name) // a namespace has the same pages as the root
+  const seesEverything = who === 'root' || who === 'admin' // a namespace's administrator is told what only the root offers
+  if (seesEverything) await absent(page.locator('main').getByText(denial).filter({ visible: true }), 'denials')
+  if (who === 'root' || who === 'user' || !sampled) await checkAppearance(page, name) // the others see the same pages as root
   return page.locator('main a, nav[aria-label="Main"] a').evaluateAll((all) => all.map((a) => a.getAttribute('href')).filter((href) => href.startsWith('/ui/')))
 }
 
@@ -67,6 +71,9 @@ async function walk(who, token, namespace, note) {
   const page = await enter(token, '/' + query)
   const queue = ['/', ...(who === 'user' ? ['/account'] : unlinked)].map((path) => `/ui${path}${query}`)
   const kinds = new Set(), visited = new Set(), faults = []
+  page.on('response', (response) => {
+    if (who !== 'user' && response.status() === 403) faults.push(`${page.url()} was denied ${response.url()}`)
+  })
   for (const href of queue) {
     const { route, kind } = kindOf(href)
     if ((new URL(href, 'http://ui').searchParams.get('namespace') ?? '') !== namespace) faults.push(`the link ${href} leaves the namespace`)
@@ -89,8 +96,9 @@ async function walk(who, token, namespace, note) {
 /** Adds the mounts and records that only an administrator sees. */
 async function addTheRest(prefix) {
   const post = (path, body = {}) => api('POST', prefix + path, body)
-  for (const type of ['kubernetes', 'ldap']) await post(`sys/mounts/${type}`, { type })
-  for (const type of ['kubernetes', 'approle', 'jwt', 'oidc', 'ldap', 'github', 'cert']) await post(`sys/auth/${type}`, { type })
+  const { secret, auth } = (await api('GET', `${prefix}sys/internal/ui/mounts`)).data // an earlier walk may have added them
+  for (const type of ['kubernetes', 'ldap']) if (!secret[`${type}/`]) await post(`sys/mounts/${type}`, { type })
+  for (const type of ['kubernetes', 'approle', 'jwt', 'oidc', 'ldap', 'github', 'cert']) if (!auth[`${type}/`]) await post(`sys/auth/${type}`, { type })
   await post('auth/kubernetes/config', setting.kubernetes.config)
   await post('auth/kubernetes/role/longhorn', { bound_service_account_names: ['default'], bound_service_account_namespaces: ['longhorn-system'], token_policies: ['payments'] })
   await post('auth/approle/role/ci', { token_policies: ['payments'] })
@@ -106,6 +114,26 @@ export const asRoot = withSampleData(async (note) => {
   await addTheRest('')
   const visited = await walk('root', keys.root, '', note)
   equal(routes.filter((route) => !visited.has(route) && !elsewhere.includes(route)), [], 'routes that the walk did not reach')
+})
+
+/** The administrator's policy, from the source that creates it. */
+const adminPolicyIn = (file) => readFileSync(new URL(`../../../../${file}`, import.meta.url), 'utf8').match(/`(path "\*" [^`]+)`/)[1]
+
+/** The web UI and `vault operator setup` create the same administrator. No rule of the default policy may take rights from her. */
+export const asAdministrator = withSampleData(async (note) => {
+  const policy = adminPolicyIn('ui/src/pages/setup/admin.ts')
+  equal(adminPolicyIn('internal/cli/commands/setup/config.go'), policy, 'the policy of the recommended set-up')
+
+  await addTheRest('')
+  await api('POST', 'sys/policies/acl/strongroom-admin', { policy })
+  await api('POST', 'auth/userpass/users/admin', { password, token_policies: ['strongroom-admin'] })
+  const { auth } = await api('POST', 'auth/userpass/login/admin', { password }, '')
+  await api('GET', 'sys/leases/lookup?list=true', undefined, auth.client_token)
+  await api('POST', `identity/entity/id/${auth.entity_id}`, { name: 'admin' }, auth.client_token)
+  await api('POST', 'identity/entity/name/admin', { metadata: { team: 'platform' } }, auth.client_token)
+
+  const visited = await walk('admin', auth.client_token, '', note)
+  check(visited.size > 15, `the walk reached only ${[...visited]}`)
 })
 
 export const withFewRights = withSampleData(async (note) => {

@@ -1,11 +1,14 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { list, write } from '../../api/client'
-import { useMay } from '../../api/queries'
+import { allows, capabilities, useMay } from '../../api/queries'
 import { Button, Confirm, Dialog, Empty, Icon, Loading, Problem, Table, TextField, toast } from '../../kit'
 import { ActForm, Facts, seconds } from '../../kit/parts'
 import { When } from '../../kit/When'
+import { leasePrefixes } from './leasePrefixes'
 import { pageSize } from './tokens'
+
+const top = 'sys/leases/lookup/'
 
 /** Leases as the tree of their ids: below the mount and path that they were lent at. */
 export function Leases() {
@@ -15,11 +18,15 @@ export function Leases() {
   const [typed, setTyped] = useState('')
   const [ending, end] = useState(false)
   const mayEnd = useMay('sys/leases/revoke-prefix/any', 'update', 'sudo')
+  const granted = useQuery(capabilities([top]))
+  const byMount = at === '' && !allows(granted.data?.[top], 'list', 'sudo')
   const found = useInfiniteQuery({
-    queryKey: ['leases', at],
+    queryKey: ['leases', at, byMount],
+    enabled: !granted.isPending,
     initialPageParam: '',
-    queryFn: ({ pageParam, signal }) => list(`sys/leases/lookup/${at}`, { query: { limit: pageSize, after: pageParam || undefined }, signal }),
-    getNextPageParam: (last) => (last.length === pageSize ? last.at(-1) : undefined),
+    queryFn: ({ pageParam, signal }) =>
+      byMount ? leasePrefixes(client, signal) : list(top + at, { query: { limit: pageSize, after: pageParam || undefined }, signal }),
+    getNextPageParam: (last) => (!byMount && last.length === pageSize ? last.at(-1) : undefined),
   })
   const parts = at.split('/').filter(Boolean)
   const rows = found.data?.pages.flat() ?? []
@@ -94,6 +101,11 @@ export function Leases() {
                 },
               ]}
             />
+            {byMount && (
+              <p className="card-body small muted">
+                This covers the mounts that you can see. To include disabled and moved ones, you need list and sudo in a rule for exactly sys/leases/lookup.
+              </p>
+            )}
             {found.hasNextPage && (
               <div className="card-body">
                 <Button busy={found.isFetchingNextPage} onPress={() => void found.fetchNextPage()}>
