@@ -2,11 +2,9 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useRef, useState } from 'react'
 import { mountsChanged, useMay, useNamespace } from '../../../api/queries'
-import { isLoopback, useAddress } from '../../../api/useAddress'
 import { CheckField, Dialog, Note, Select, TextField } from '../../../kit'
-import { NoAddress } from '../../../kit/NoAddress'
 import PolicyField from '../../../kit/PolicyField'
-import { ActForm, Facts, Snippet } from '../../../kit/parts'
+import { ActForm, Facts } from '../../../kit/parts'
 import { namesOf } from '../../../kit/policyNames'
 import { SecretDialog } from '../../../kit/SecretDialog'
 import { random } from '../../secrets/Generate'
@@ -14,7 +12,7 @@ import { named } from '../identity'
 import { Pick } from '../Pick'
 import { type Attempt, addPerson } from './add'
 import { enforceRights } from './enforce'
-import { invitation } from './invitation'
+import { InvitationMessage } from './InvitationMessage'
 import { useRights } from './rights'
 
 /** `mounts` are the userpass mounts to choose from. One that does not exist is created. */
@@ -22,7 +20,6 @@ export default function AddPerson({ mounts, onClose }: { mounts: string[]; onClo
   const client = useQueryClient()
   const navigate = useNavigate()
   const namespace = useNamespace()
-  const address = useAddress()
   const mayListGroups = useMay('identity/group/id', 'list')
   const { data: knownGroups } = useQuery({ ...named('group'), enabled: mayListGroups })
   const cannotEnforce = useRights(enforceRights('new')) === false
@@ -65,13 +62,7 @@ export default function AddPerson({ mounts, onClose }: { mounts: string[]; onClo
           ]}
         />
         {needsFactor && <p className="muted">Send the password privately. Until they enroll a second factor, it is all that protects their account.</p>}
-        {isLoopback(address) ? (
-          <NoAddress />
-        ) : (
-          <div className="wrap-snippets">
-            <Snippet title="Message to send" text={invitation({ address, namespace, mount, name })} />
-          </div>
-        )}
+        <InvitationMessage mount={mount} name={name} />
       </SecretDialog>
     )
   }

@@ -6,8 +6,10 @@ import { SecretDialog } from '../../../kit/SecretDialog'
 import { isOpaque } from '../labels'
 import { Access } from './Access'
 import { Groups } from './Groups'
+import { InvitationDialog } from './InvitationMessage'
+import { Lockouts } from './Lockouts'
 import { Logins } from './Logins'
-import { isSelf, type Person } from './person'
+import { hasPassword, isSelf, type Person } from './person'
 import { RemovePerson } from './RemovePerson'
 import { ResetPerson, useResettable } from './ResetPerson'
 import { removeRights } from './remove'
@@ -18,12 +20,13 @@ import { Sessions } from './Sessions'
 export function PersonPage({ person, settings, notice }: { person: Person; settings?: ReactNode; notice?: ReactNode }) {
   const state = useSession()
   const namespace = useNamespace()
-  const [dialog, setDialog] = useState<'reset' | 'remove'>()
+  const [dialog, setDialog] = useState<'invitation' | 'reset' | 'remove'>()
   const [password, setPassword] = useState<string>()
   const close = () => setDialog(undefined)
 
   const isMe = state.kind !== 'out' && isSelf(person, state.who, namespace)
   const isApplication = person.logins.length > 0 && person.logins.every(isOpaque)
+  const users = person.logins.filter(hasPassword)
   const mayRemove = useRights(removeRights(person))
   const resettable = useResettable(person, isMe)
   const mayReset = resettable.users.length > 0 || resettable.factors || resettable.sessions
@@ -37,6 +40,7 @@ export function PersonPage({ person, settings, notice }: { person: Person; setti
           in another namespace. To undo this, clear “Disabled” in Settings.
         </Note>
       )}
+      <Lockouts logins={person.logins} />
       <Logins person={person} offersFactor={!isApplication} />
       {person.entity && <Groups entity={person.entity} />}
       <Access person={person} />
@@ -48,6 +52,7 @@ export function PersonPage({ person, settings, notice }: { person: Person; setti
     <div>
       <PageHead above={<Trail steps={[{ label: 'People', link: { to: '/identity' } }]} />} title={person.label}>
         {isMe && <Badge kind="accent">This is you</Badge>}
+        {users.length > 0 && !person.entity?.disabled && <Button onPress={() => setDialog('invitation')}>Show invitation</Button>}
         {mayReset && !isApplication && (
           <Button icon="refresh" onPress={() => setDialog('reset')}>
             Reset…
@@ -70,6 +75,7 @@ export function PersonPage({ person, settings, notice }: { person: Person; setti
       ) : (
         overview
       )}
+      {dialog === 'invitation' && <InvitationDialog label={person.label} logins={users} onClose={close} />}
       {dialog === 'reset' && <ResetPerson person={person} may={resettable} isSelf={isMe} onPassword={setPassword} onClose={close} />}
       {dialog === 'remove' && <RemovePerson person={person} onClose={close} />}
       {password && <SecretDialog title={`${person.label} was reset`} what="password" secret={password} onClose={() => setPassword(undefined)} />}

@@ -6,14 +6,12 @@ import { useMay } from '../../../api/queries'
 import { Check, Confirm, Note, toast } from '../../../kit'
 import { methods } from '../../factors/factors'
 import { random } from '../../secrets/Generate'
-import { externalLogins, hasPassword, type Login, mountName, type Person, sameLogins, username, userPath } from './person'
+import { externalLogins, hasPassword, mountName, type Person, sameLogins, unlockPath, username, userPath } from './person'
 import { reload } from './remove'
 import { useRights } from './rights'
 import { runSteps, type Step } from './steps'
 import { revokeRights, revokeTokens } from './tokens'
 import { userOf } from './users'
-
-const unlockPath = (login: Login) => `sys/locked-users/${login.mount_accessor}/unlock/${username(login)}` as const
 
 /** Returns the resets that the token allows. It omits the caller's own password, because an interrupted reset would lock them out. */
 export function useResettable(person: Person, isSelf: boolean) {
@@ -93,7 +91,7 @@ export function ResetPerson({ person, may, isSelf, onPassword, onClose }: Props)
       sessions && factors && ['revoke tokens issued meanwhile', () => revokeTokens(person, confirmed)],
     ])
 
-    void client.invalidateQueries({ queryKey: ['tokens'] })
+    for (const key of ['tokens', 'lockouts']) void client.invalidateQueries({ queryKey: [key] })
     if (password) onPassword(generated)
     else toast(`${person.label} was reset.`)
   }

@@ -36,6 +36,7 @@ export const hasOnlyPasswords = (logins: Login[]) => logins.some(hasPassword) &&
 export const username = (login: Pick<Login, 'name'>) => foldCase(login.name)
 
 export const userPath = (login: Login) => `${login.mount_path}users/${username(login)}`
+export const unlockPath = (login: Login) => `sys/locked-users/${login.mount_accessor}/unlock/${username(login)}` as const
 export const mountName = (login: Pick<Login, 'mount_path'>) => login.mount_path.replace(/^auth\/|\/$/g, '') || 'disabled method'
 
 /** Tokens and enforcements keep the IDs of merged entities. */
