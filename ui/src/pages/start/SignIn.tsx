@@ -2,7 +2,7 @@ import './start.css'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { adopt, adoptWithRetry, signIn } from '../../api/auth'
-import { ApiError } from '../../api/errors'
+import { ApiError, isRefusal } from '../../api/errors'
 import { parentsOf } from '../../api/namespace'
 import { useNamespace, usePendingToken } from '../../api/queries'
 import { type Identity, session } from '../../api/session'
@@ -33,6 +33,8 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const [idle, setIdle] = useState(idleMinutes)
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<unknown>()
+  const [refusedIn, setRefusedIn] = useState<string>() // the namespace of the last refused login
+  const options = useRef<HTMLDetailsElement>(null)
   const stop = useRef<AbortController>(undefined)
   const [prove, secondFactor] = useSecondFactor()
   const pending = usePendingToken()
@@ -41,7 +43,8 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const ways = offered.length
     ? [...offered, token, { value: other, label: 'Another method', kind, mount: usual.find((w) => w.kind === kind)?.mount ?? kind }]
     : [token, ...usual]
-  const way = ways.find((w) => w.value === chosen) ?? ways[0] ?? token
+  const sameKind = ways.find((w) => w.kind === chosen?.split('@')[0]) // another namespace lists other mounts
+  const way = ways.find((w) => w.value === chosen) ?? sameKind ?? ways[0] ?? token
   const anywhere = way.value === other || (!offered.length && way !== token) // its path is the reader's to say
   const set = (name: string) => (value: string) => {
     choose(way.value) // a list of methods that loads late must not replace the field
@@ -55,6 +58,12 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
     onChange: set(name),
     required: true,
   })
+
+  const editNamespace = () => {
+    if (!options.current) return
+    options.current.open = true
+    options.current.querySelector<HTMLElement>('[name="namespace"]')?.focus()
+  }
 
   const submit = async (e: FormEvent) => {
     e.preventDefault()
@@ -98,6 +107,8 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
       void client.invalidateQueries()
     } catch (e) {
       if (!stop.current.signal.aborted) setProblem(refused(e, way.kind))
+      setNamespace(where.namespace) // after Enter in its field, the methods are still those of the previous one
+      setRefusedIn(isRefusal(e) ? where.namespace : undefined)
       setBusy(false)
     }
   }
@@ -162,7 +173,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           required
         />
       )}
-      <details>
+      <details ref={options}>
         <summary className="small muted">More options</summary>
         <div className="stack more">
           {anywhere && way.value !== other && (
@@ -176,6 +187,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           )}
           <TextField
             label="Namespace"
+            name="namespace"
             hint={locked ? 'The namespace of your token. The open page stays in its current namespace.' : 'Leave empty for the root namespace.'}
             value={typed}
             onChange={setTyped}
@@ -194,6 +206,14 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         </div>
       </details>
       {problem !== undefined && <Problem error={problem} />}
+      {problem !== undefined && refusedIn !== undefined && (
+        <p className="small break">
+          You tried {refusedIn ? `the namespace ${refusedIn}` : 'the root namespace'}. If your account is in another one, even correct credentials fail here.{' '}
+          <button type="button" className="link" onClick={editNamespace}>
+            Enter your namespace
+          </button>
+        </p>
+      )}
       <Button type="submit" look="primary" wide busy={busy}>
         {way.kind === 'oidc' ? 'Continue with the provider' : way.kind === 'cert' ? 'Sign in with my certificate' : 'Sign in'}
       </Button>
@@ -270,15 +290,11 @@ function Credentials({
 /** A refused login is no missing permission: say what it most likely is. */
 function refused(e: unknown, kind: Kind) {
   if (!(e instanceof ApiError)) return e
-  if (kind === 'token' && e.status === 403)
-    return new Error(
-      'Invalid token. The token may have expired or been revoked. It may also belong to another server or namespace: check the namespace under "More options".',
-    )
+  if (kind === 'token' && e.status === 403) return new Error('Invalid token. The token may have expired or been revoked. It may also belong to another server.')
   if (kind === 'cert' && e.status === 400)
     return new Error(
       'No role accepts your browser’s certificate, or the browser sent none. In your browser, import a certificate that a role accepts. Restart the browser, and choose that certificate when asked.',
     )
-  if (e.status === 403 || e.status === 404)
-    return new Error('Sign-in failed. Check your credentials and the mount path. Also check the namespace under "More options".')
+  if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials and the mount path.')
   return e
 }
