@@ -2,13 +2,14 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, write } from '../../api/client'
-import { mounts, mountsChanged, plugins, useMay } from '../../api/queries'
+import { type Mount, mounts, mountsChanged, plugins, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Dialog, Empty, Menu, type MenuEntry, Name, PageHead, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Loaded } from '../../kit/parts'
 import Tune from '../mounts/Tune'
+import MoveMount from '../secrets/MoveMount'
 import { kinds } from './methods'
 
-type Ask = { what: 'enable' } | { what: 'tune' | 'disable'; path: string }
+type Ask = { what: 'enable' } | { what: 'tune' | 'disable'; path: string } | { what: 'move'; path: string; mount: Mount }
 
 /** The ways to log in. */
 export default function Methods() {
@@ -17,13 +18,15 @@ export default function Methods() {
   const [ask, setAsk] = useState<Ask>()
   const mayEnable = useMay('sys/auth/new', 'create or update', 'sudo')
   const mayTune = useMay('sys/auth/any/tune', 'update', 'sudo')
+  const mayMove = useMay('sys/remount', 'update', 'sudo')
   const mayDisable = useMay('sys/auth/any', 'delete', 'sudo')
   const changed = () => mountsChanged(client)
   const rows = Object.entries(found.data?.auth ?? {})
     .map(([path, m]) => ({ path: path.replace(/\/$/, ''), ...m }))
     .sort((a, b) => (a.path < b.path ? -1 : 1))
-  const entries = (path: string): MenuEntry[] => [
+  const entries = (path: string, mount: Mount): MenuEntry[] => [
     ...(mayTune ? [{ label: 'Tune…', icon: 'edit' as const, run: () => setAsk({ what: 'tune', path }) }] : []),
+    ...(mayMove && path !== 'token' ? [{ label: 'Move…', icon: 'right' as const, run: () => setAsk({ what: 'move', path, mount }) }] : []),
     ...(mayDisable && path !== 'token' ? [{ label: 'Disable…', icon: 'trash' as const, bad: true, run: () => setAsk({ what: 'disable', path }) }] : []),
   ]
   return (
@@ -65,13 +68,14 @@ export default function Methods() {
                   head: 'Actions',
                   hideHead: true,
                   right: true,
-                  cell: (r) => entries(r.path).length > 0 && <Menu small label={`More about ${r.path}`} entries={entries(r.path)} />,
+                  cell: (r) => entries(r.path, r).length > 0 && <Menu small label={`More about ${r.path}`} entries={entries(r.path, r)} />,
                 },
               ]}
             />
           </div>
           {ask?.what === 'enable' && <Enable onClose={() => setAsk(undefined)} onDone={changed} />}
           {ask?.what === 'tune' && <Tune of="auth" path={ask.path} onClose={() => setAsk(undefined)} onDone={changed} />}
+          {ask?.what === 'move' && <MoveMount under="auth/" path={ask.path} mount={ask.mount} onClose={() => setAsk(undefined)} />}
           {ask?.what === 'disable' && (
             <Confirm
               title={`Disable ${ask.path}/?`}

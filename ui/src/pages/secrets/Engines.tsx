@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { lazy, Suspense, useState } from 'react'
 import { remove } from '../../api/client'
 import { foldForSearch } from '../../api/names'
-import { mounts, mountsChanged, useMay } from '../../api/queries'
+import { type Mount, mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Name, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
 import { useMayListStale } from '../stale/stale'
@@ -11,6 +11,7 @@ import { EnableFirstEngine, useOffersFirstEngine } from './FirstEngine'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
+const MoveMount = lazy(() => import('./MoveMount'))
 
 // These belong to the server; they have pages of their own or none.
 const own = new Set(['system', 'identity'])
@@ -21,10 +22,12 @@ export default function Engines() {
   const [filter, setFilter] = useState('')
   const client = useQueryClient()
   const [ask, setAsk] = useState<{ what: 'tune' | 'disable'; path: string }>()
+  const [moving, setMoving] = useState<{ path: string; mount: Mount }>()
   const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that a disabled engine has left
   const mayEnable = useMay('sys/mounts/new', 'create or update')
   const mayListStale = useMayListStale()
   const mayTune = useMay('sys/mounts/any/tune', 'read', 'update')
+  const mayMove = useMay('sys/remount', 'update', 'sudo')
   const mayDisable = useMay('sys/mounts/any', 'delete')
   const offersFirstEngine = useOffersFirstEngine()
   if (error) return <Problem error={error} retry={() => void refetch()} />
@@ -35,12 +38,13 @@ export default function Engines() {
     .sort((a, b) => (a.path < b.path ? -1 : 1))
   const rows = all.filter((r) => foldForSearch(`${r.path} ${r.type} ${r.description}`).includes(foldForSearch(filter)))
   const changed = () => mountsChanged(client)
-  const entries = (path: string, type: string): MenuEntry[] =>
-    type === 'cubbyhole'
+  const entries = (path: string, mount: Mount): MenuEntry[] =>
+    mount.type === 'cubbyhole'
       ? []
       : [
           // it is each token's own, and stays as it is
           ...(mayTune ? [{ label: 'Tune…', icon: 'edit' as const, run: () => setAsk({ what: 'tune', path }) }] : []),
+          ...(mayMove ? [{ label: 'Move…', icon: 'right' as const, run: () => setMoving({ path, mount }) }] : []),
           ...(mayDisable ? [{ label: 'Disable…', icon: 'trash' as const, bad: true, run: () => setAsk({ what: 'disable', path }) }] : []),
         ]
   return (
@@ -111,8 +115,7 @@ export default function Engines() {
                 head: 'Actions',
                 hideHead: true,
                 right: true,
-                cell: (r) =>
-                  entries(r.path, r.type).length > 0 && <Menu small label={`More about ${r.path}`} entries={entries(r.path.replace(/\/$/, ''), r.type)} />,
+                cell: (r) => entries(r.path, r).length > 0 && <Menu small label={`More about ${r.path}`} entries={entries(r.path.replace(/\/$/, ''), r)} />,
               },
             ]}
           />
@@ -121,6 +124,11 @@ export default function Engines() {
       {ask?.what === 'tune' && (
         <Suspense>
           <Tune of="mounts" path={ask.path} onClose={() => setAsk(undefined)} onDone={changed} />
+        </Suspense>
+      )}
+      {moving && (
+        <Suspense>
+          <MoveMount {...moving} onClose={() => setMoving(undefined)} />
         </Suspense>
       )}
       {ask?.what === 'disable' && (
