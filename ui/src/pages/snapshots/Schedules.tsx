@@ -3,8 +3,9 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, write } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Confirm, Empty, Icon, Name, Note } from '../../kit'
+import { Badge, Button, Confirm, Empty, Icon, Name, Note, Problem } from '../../kit'
 import { Card, Facts, Loaded, seconds } from '../../kit/parts'
+import { useAct } from '../../kit/useAct'
 import { When } from '../../kit/When'
 import { useMaySeeSnapshot } from '../recover/snapshot'
 import { LocalForm } from './LocalForm'
@@ -67,12 +68,28 @@ function Health({ status }: { status?: Status }) {
   return isSet(status.last_snapshot_end) ? <Badge kind="good">on schedule</Badge> : <Badge>no snapshot yet</Badge>
 }
 
+/** Takes a schedule's snapshot now. The server responds once it is stored and verified. */
+function useRun(name: string) {
+  const act = useAct()
+  const changed = useChanged()
+  const [url, setUrl] = useState<string>()
+
+  async function start() {
+    setUrl(undefined)
+    await act.run(async () => setUrl((await write(`${auto}/run/${name}`)).data.url))
+    await changed() // the status repeats the response's warning
+  }
+  return { ...act, url, start }
+}
+
 function One({ name, plan, status }: Schedule) {
   const [open, setOpen] = useState<'edit' | 'delete' | 'resume'>()
   const close = () => setOpen(undefined)
   const mayEdit = useMay(`${auto}/config/${name}`, 'update', 'sudo')
   const mayDelete = useMay(`${auto}/config/${name}`, 'delete', 'sudo')
   const mayResume = useMay(`${auto}/resume/${name}`, 'update', 'sudo')
+  const mayRun = useMay(`${auto}/run/${name}`, 'update', 'sudo')
+  const run = useRun(name)
   const mayBrowse = useMaySeeSnapshot()
   const changed = useChanged()
   return (
@@ -88,6 +105,11 @@ function One({ name, plan, status }: Schedule) {
           {status?.paused && mayResume && (
             <Button small onPress={() => setOpen('resume')}>
               Resume…
+            </Button>
+          )}
+          {mayRun && (
+            <Button small busy={run.busy} aria-label={`Run now: ${name}`} onPress={() => void run.start()}>
+              Run now
             </Button>
           )}
           {mayBrowse && (
@@ -108,7 +130,13 @@ function One({ name, plan, status }: Schedule) {
           {mayDelete && <Button small look="quiet" icon="trash" aria-label={`Delete ${name}`} onPress={() => setOpen('delete')} />}
         </div>
       </div>
-      {status?.last_snapshot_error && <Note kind="warn">{status.last_snapshot_error}</Note>}
+      {run.problem !== undefined && <Problem error={run.problem} />}
+      {run.url && (
+        <Note kind="good">
+          Stored and verified <code className="break">{run.url}</code>
+        </Note>
+      )}
+      {status?.last_snapshot_error && !String(run.problem).includes(status.last_snapshot_error) && <Note kind="warn">{status.last_snapshot_error}</Note>}
       <Facts
         of={[
           [inBucket(plan) ? 'Bucket' : 'Directory', <code className="break">{locationOf(plan)}</code>],
