@@ -1,11 +1,13 @@
 import './snapshots.css'
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useState } from 'react'
+import { useRef, useState } from 'react'
 import { raw, writeFile } from '../../api/client'
+import type { SysRestored } from '../../api/generated'
 import { useMay } from '../../api/queries'
 import { Button, Check, Confirm, Problem, toast } from '../../kit'
 import { bytes, Card } from '../../kit/parts'
+import { Warnings } from '../../kit/report'
 import { useAct } from '../../kit/useAct'
 import { Schedules } from './Schedules'
 
@@ -59,7 +61,21 @@ function Restore() {
   const [file, setFile] = useState<File>()
   const [force, setForce] = useState(false)
   const [sure, setSure] = useState(false)
+  const [warnings, setWarnings] = useState<string[] | null>(null)
+  const input = useRef<HTMLInputElement>(null)
   const mayForce = useMay(`${path}-force`, 'update')
+
+  function choose(chosen?: File) {
+    setFile(chosen)
+    setWarnings(null)
+  }
+
+  function clear() {
+    if (input.current) input.current.value = '' // or choosing the same file again would not be a change
+    setFile(undefined)
+    setForce(false)
+  }
+
   return (
     <Card title="Restore a snapshot">
       <p className="muted">
@@ -70,7 +86,7 @@ function Restore() {
         <label className="label" htmlFor="snapshot-file">
           Snapshot file
         </label>
-        <input id="snapshot-file" type="file" className="input" onChange={(e) => setFile(e.target.files?.[0])} />
+        <input ref={input} id="snapshot-file" type="file" className="input" onChange={(e) => choose(e.target.files?.[0])} />
       </div>
       {mayForce && (
         <Check checked={force} onChange={setForce}>
@@ -85,6 +101,7 @@ function Restore() {
           Restore…
         </Button>
       </div>
+      <Warnings of={warnings} />
       {sure && file && (
         <Confirm
           title={`Restore ${file.name}?`}
@@ -92,9 +109,10 @@ function Restore() {
           typed="restore"
           onClose={() => setSure(false)}
           run={async (confirmed) => {
-            await writeFile(force ? `${path}-force` : path, file, confirmed)
+            const response = await writeFile(force ? `${path}-force` : path, file, confirmed)
+            if (response.status !== 204) setWarnings(((await response.json()) as SysRestored).warnings)
             toast('Restored.')
-            setFile(undefined)
+            clear()
             void client.invalidateQueries()
           }}
         >
