@@ -30,10 +30,8 @@ type serverObject struct {
 func adminPolicyObject() serverObject {
 	const rules = `path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo", "subscribe", "recover"]
   subscribe_event_types = ["*"] }
-# The default policy has rules for these paths, which outrank "*".
+# The default policy has a rule for this path, which outranks "*".
 path "sys/leases/lookup" { capabilities = ["update", "list", "sudo"] }
-path "identity/entity/id/{{identity.entity.id}}" { capabilities = ["read", "update", "delete"] }
-path "identity/entity/name/{{identity.entity.name}}" { capabilities = ["read", "update", "delete"] }
 `
 	return serverObject{"sys/policies/acl/" + adminPolicy, map[string]any{"policy": rules}}
 }

@@ -119,7 +119,7 @@ export const asRoot = withSampleData(async (note) => {
 /** The administrator's policy, from the source that creates it. */
 const adminPolicyIn = (file) => readFileSync(new URL(`../../../../${file}`, import.meta.url), 'utf8').match(/`(path "\*" [^`]+)`/)[1]
 
-/** The web UI and `vault operator setup` create the same administrator. No rule of the default policy may take rights from her. */
+/** The web UI and `vault operator setup` create the same administrator. No page may deny her anything. */
 export const asAdministrator = withSampleData(async (note) => {
   const policy = adminPolicyIn('ui/src/pages/setup/admin.ts')
   equal(adminPolicyIn('internal/cli/commands/setup/config.go'), policy, 'the policy of the recommended set-up')
@@ -129,8 +129,8 @@ export const asAdministrator = withSampleData(async (note) => {
   await api('POST', 'auth/userpass/users/admin', { password, token_policies: ['strongroom-admin'] })
   const { auth } = await api('POST', 'auth/userpass/login/admin', { password }, '')
   await api('GET', 'sys/leases/lookup?list=true', undefined, auth.client_token)
-  await api('POST', `identity/entity/id/${auth.entity_id}`, { name: 'admin' }, auth.client_token)
-  await api('POST', 'identity/entity/name/admin', { metadata: { team: 'platform' } }, auth.client_token)
+  const mayDisable = await api('POST', `identity/entity/id/${auth.entity_id}`, { disabled: true }, auth.client_token).then(() => true, () => false)
+  equal(mayDisable, false, 'she can lock herself out')
 
   const visited = await walk('admin', auth.client_token, '', note)
   check(visited.size > 15, `the walk reached only ${[...visited]}`)

@@ -9,10 +9,8 @@ import { FieldError } from '../../kit/wrong'
 export const adminPolicy = 'strongroom-admin'
 const policy = `path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo", "subscribe", "recover"]
   subscribe_event_types = ["*"] }
-# The default policy has rules for these paths, which outrank "*".
+# The default policy has a rule for this path, which outranks "*".
 path "sys/leases/lookup" { capabilities = ["update", "list", "sudo"] }
-path "identity/entity/id/{{identity.entity.id}}" { capabilities = ["read", "update", "delete"] }
-path "identity/entity/name/{{identity.entity.name}}" { capabilities = ["read", "update", "delete"] }
 `
 export const minPasswordLength = 12
 
