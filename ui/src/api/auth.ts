@@ -107,7 +107,7 @@ export const beforeRevoke = new Set<() => Promise<unknown>>()
 
 const unconfirmedSignOut = 'You are signed out here, but your token may still be valid. Keep this tab open to finish signing out when the server responds.'
 
-const isPasted = (who: Identity) => who.path.startsWith('auth/token/')
+export const isPasted = (who: Identity) => who.path.startsWith('auth/token/')
 
 /** Signs out at once. A token from a login is revoked as soon as the server responds. A pasted one is its owner's to keep. */
 export async function leave() {

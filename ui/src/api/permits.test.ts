@@ -38,6 +38,21 @@ test('every write that the types do not check has been reviewed', () => {
   ])
 })
 
+test('a form edits a record only through useEdits', () => {
+  // Before you add a file, make sure that it changes the record that it has just read, and sends nothing that a form has shown.
+  expect([...new Set(matching(/\breread\(/g))]).toEqual([
+    'api/records.ts',
+    'kit/editedRecord.ts',
+    'pages/database/NotAllowed.tsx',
+    'pages/grant/grants.ts',
+    'pages/identity/people/UserPage.tsx',
+    'pages/identity/people/add.ts',
+    'pages/identity/people/membership.ts',
+    'pages/identity/people/remove.ts',
+    'pages/pki/issuerEdits.ts',
+  ])
+})
+
 test('generated requests that destroy data are recognized', () => {
   const paths = ['keys/{name}/trim', 'rotate-root/{name}', 'revoke', 'root/replace', 'entity/batch-delete', 'sign/{role}', 'undelete/{path}', 'code/{name}']
   expect(paths.filter(isDestructive)).toEqual(paths.slice(0, 5))

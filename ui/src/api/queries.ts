@@ -68,6 +68,8 @@ async function readCapabilities(paths: string[]): Promise<Granted> {
 
 /** Asks for the capabilities on `paths`. What all parts of a page ask as they appear is one request: the menu alone has ten questions. */
 async function granted(paths: string[]): Promise<Granted> {
+  if (paths.length === 0) return {}
+
   if (!next || next.paths.size + paths.length > maxPaths) {
     const asked = new Set<string>()
     const answer = Promise.resolve().then(async () => {

@@ -2,9 +2,10 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { writeFields } from '../api/client'
 import { useMay } from '../api/queries'
-import { reread, type Fields as Stored } from '../api/records'
+import { find, type Fields as Stored } from '../api/records'
 import type { Schema } from '../api/schema'
-import { Note, toast } from '.'
+import { Note } from '.'
+import { replacement } from './fields'
 import type { Guard } from './guard'
 import { ActForm } from './parts'
 import { current, Fields, isSecret, words } from './SchemaForm'
@@ -53,19 +54,21 @@ export function ConfigForm({
   const may = useMay(path, 'update')
   const form = edits.of(schema, stored ?? {})
   const save = async (guard: Guard) => {
-    const { current: now, checked } = await reread(path, { optional: true })
-    const lost = merges ? [] : storedSecrets(schema, now).filter((f) => !form.props.values[f]?.trim())
+    const lost = merges ? [] : storedSecrets(schema, (await find(path)) ?? {}).filter((f) => !form.props.values[f]?.trim())
     for (const field of lost)
       await guard.confirm({
         title: `Delete the stored ${field}?`,
         text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need this value will fail. To keep the value, cancel this dialog and enter the value again.`,
         action: 'Save without it',
       })
-    const answer = await writeFields(path, merges ? form.changes() : form.replacing(now), checked)
-    await client.invalidateQueries({ queryKey })
-    edits.reset()
-    setWarnings(answer?.warnings ?? [])
-    toast(savedText)
+    const response = await form.save(guard, {
+      path,
+      optional: true,
+      send: (changes, checked, now) => writeFields(path, merges ? changes : replacement(schema, now, changes), checked),
+      refresh: () => client.invalidateQueries({ queryKey }),
+      saved: savedText,
+    })
+    setWarnings(response?.warnings ?? [])
   }
   return (
     <div className="card pad">

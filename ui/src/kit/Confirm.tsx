@@ -5,6 +5,7 @@ import { Button, type Look } from './Button'
 import { Dialog } from './Dialog'
 import { TextField } from './inputs'
 import { Problem } from './Problem'
+import { Cancelled } from './useAct'
 import { spaceMark, visible } from './visible'
 
 /**
@@ -49,7 +50,7 @@ export function Confirm({
       await run({} as Confirmed)
       onClose()
     } catch (e) {
-      setProblem(e)
+      setProblem(e instanceof Cancelled ? undefined : e)
       setBusy(false)
     }
   }
@@ -64,7 +65,7 @@ export function Confirm({
         <Button onPress={onClose} isDisabled={locked} autoFocus={!typed}>
           Cancel
         </Button>
-        <Button look={look} busy={busy} isDisabled={disabled || (typed !== undefined && visible(word) !== shown)} onPress={go}>
+        <Button look={look} busy={busy} isDisabled={disabled || (typed !== undefined && visible(word) !== shown)} onPress={go} data-submit>
           {action}
         </Button>
       </div>

@@ -32,7 +32,7 @@ export function Dialog({
         <AriaDialog role={alert ? 'alertdialog' : 'dialog'}>
           <div className="spread">
             <Heading slot="title" level={2}>
-              <Name>{title}</Name>
+              <Name kind="sentence">{title}</Name>
             </Heading>
             {!locked && <Button look="quiet" small icon="close" aria-label="Close" onPress={onClose} />}
           </div>

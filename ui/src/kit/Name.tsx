@@ -1,11 +1,11 @@
 import type { ReactNode } from 'react'
-import { markOf, splitAtHidden } from './visible'
+import { markOf, splitAtHidden, type TextKind } from './visible'
 
 /** Shows a name or path with its invisible characters marked. Anything but a string is shown as it is. */
-export function Name({ children }: { children: ReactNode }) {
+export function Name({ children, kind = 'name' }: { children: ReactNode; kind?: TextKind }) {
   if (typeof children !== 'string') return children
 
-  const parts = splitAtHidden(children)
+  const parts = splitAtHidden(children, kind)
   if (parts.length === 1) return children
 
   // One element, so that a flex container puts no gaps between the parts.

@@ -3,10 +3,12 @@ import { type ReactNode, useState } from 'react'
 import { writeFields } from '../api/client'
 import { isForbidden } from '../api/errors'
 import { allows, capabilities, type Need, useNamespace } from '../api/queries'
-import { reread } from '../api/records'
+import type { Fields as Stored } from '../api/records'
 import { type Hints, type Schema, useRequestSchema, withHints } from '../api/schema'
 import { covers, usable } from '../api/usable'
 import { Note, TextField, toast, warn } from '.'
+import { replacement } from './fields'
+import type { Guard } from './guard'
 import { ActForm, Facts, Loaded } from './parts'
 import { current, Fields, type Values, words } from './SchemaForm'
 import { shellQuote, vaultCommand } from './shell'
@@ -102,6 +104,7 @@ interface Of extends FormLayout {
   name: string // '' for a new one
   createNeeds?: Need // 'update' if the route does not tell creating from updating
   replaces: boolean // whether a write resets the fields that it omits
+  toFields?: (read: Stored) => Stored // converts what a read returns to the fields of a write
   saved: (name: string, isNew: boolean) => Promise<unknown>
 }
 
@@ -163,6 +166,7 @@ function Form({
   nested,
   hints,
   onEdit,
+  toFields,
   saved,
   schema: described,
   had,
@@ -180,9 +184,21 @@ function Form({
     form.props.onChange(values)
     onEdit?.(values)
   }
-  const update = async () => {
-    const { current, checked } = await reread(path)
-    return writeFields(path, replaces ? form.replacing(current) : form.changes(), checked)
+  const update = async (guard: Guard) => {
+    const response = await form.save(guard, {
+      path,
+      toFields,
+      send: (changes, checked, current) => writeFields(path, replaces ? replacement(schema, current, changes) : changes, checked),
+      refresh: () => saved(to, false),
+      saved: `${to} saved.`,
+    })
+    warn(response?.warnings)
+  }
+  const create = async (guard: Guard) => {
+    const response = await guard.create({ kind: one, under, name: to, nested }, (checked) => writeFields(path, { ...fixed, ...form.all(known) }, checked))
+    warn(response?.warnings)
+    toast(`${to} created.`)
+    await saved(to, true)
   }
   return (
     <div className="card pad">
@@ -191,15 +207,7 @@ function Form({
         label={one}
         unsaved={edits.dirty || !!called}
         disabled={!may || !to || (!!name && !edits.dirty)}
-        onSubmit={async (guard) => {
-          const answer = await (name
-            ? update()
-            : guard.create({ kind: one, under, name: to, nested }, (checked) => writeFields(path, { ...fixed, ...form.all(known) }, checked)))
-          warn(answer?.warnings)
-          toast(`${to} ${name ? 'saved' : 'created'}.`)
-          await saved(to, !name)
-          if (name) edits.reset()
-        }}
+        onSubmit={name ? update : create}
       >
         {!name && <TextField label="Name" field="name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (

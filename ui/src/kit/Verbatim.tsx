@@ -1,8 +1,10 @@
+import { MarkedValue } from './PaddedValue'
+
 /** A value with all its spaces and line breaks, which HTML would collapse. */
 export function Verbatim({ children }: { children: string }) {
   return (
-    <code className="break" style={{ whiteSpace: 'break-spaces' }}>
-      {children}
+    <code className="break verbatim">
+      <MarkedValue>{children}</MarkedValue>
     </code>
   )
 }

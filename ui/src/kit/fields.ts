@@ -1,5 +1,5 @@
 import type { Formed } from '../api/answers'
-import { parse } from '../api/json'
+import { parse, stringify } from '../api/json'
 import type { Schema } from '../api/schema'
 import { duration } from './durations'
 import { words } from './text'
@@ -10,8 +10,7 @@ import { FieldError } from './wrong'
 /** What is typed, by field: text as the field takes it, lists a line each, objects as JSON, and "true" or "false". */
 export type Values = Record<string, string>
 
-const shown = (v: unknown) =>
-  v === undefined || v === null ? '' : Array.isArray(v) ? v.join('\n') : typeof v === 'object' ? JSON.stringify(v, null, 2) : String(v)
+const shown = (v: unknown) => (v === undefined || v === null ? '' : Array.isArray(v) ? v.join('\n') : typeof v === 'object' ? stringify(v, 2) : String(v))
 
 /** Fields whose values are masked. */
 export const isSecret = (name: string) => /(^|_)(password|password_hash|secret|reviewer_jwt|service_account_jwt|bindpass)$/.test(name)
@@ -79,6 +78,8 @@ export function toBody(schema: Schema, values: Values, had: Record<string, unkno
     } else if (p.type === 'integer' && text.trim()) {
       if (!/^-?\d+$/.test(text.trim())) throw new FieldError(name, `${p.title ?? words(name)} must be a whole number.`)
       body[name] = Number(text)
+    } else if (p.format === 'duration' && !text.trim()) {
+      body[name] = '0' // the same as empty, except to a mount, which keeps its TTL for that
     } else body[name] = text
   }
   return body as unknown as Formed

@@ -9,6 +9,13 @@ export const formFields = (form: HTMLFormElement) =>
     return { name: wrapper.dataset.field ?? '', label: wrapper.dataset.label ?? '', value: input?.type === 'password' ? undefined : value, input }
   })
 
+/** The passwords that a form stores, by label. */
+export const newPasswords = (form: HTMLFormElement) =>
+  [...form.querySelectorAll<HTMLInputElement>('[data-field] input[data-stored]')].map((input): [string, string] => [
+    input.labels?.[0]?.textContent ?? '',
+    input.value,
+  ])
+
 /** Throws if an input violates its own constraints, such as `required`. */
 export function validate(form: HTMLFormElement) {
   const empty = formFields(form).find(({ input }) => input?.validity.valueMissing)

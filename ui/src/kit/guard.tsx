@@ -1,7 +1,9 @@
-import { type ReactNode, useState } from 'react'
+import { Fragment, type ReactNode, useRef, useState } from 'react'
 import type { Checked, Confirmed } from '../api/permits'
-import { create, type NewRecord, type PathRecord, reread } from '../api/records'
-import { Confirm } from '.'
+import { create, type NewRecord } from '../api/records'
+import { Confirm } from './Confirm'
+import { ConflictDialog, type LabelledConflict } from './ConflictDialog'
+import type { Side } from './rebase'
 import { Cancelled } from './useAct'
 import { visible } from './visible'
 
@@ -21,34 +23,43 @@ export interface Guard {
   confirm: (question: Question) => Promise<Confirmed>
   /** Calls `send` if the record's name is free. */
   create: <T>(record: NewRecord, send: (checked: Checked) => Promise<T>) => Promise<T>
-  /** For a form that creates and edits: like `create` if `isNew`, else it calls `send` if the record still exists. */
-  save: <T>(record: PathRecord & { isNew: boolean }, send: (checked: Checked) => Promise<T>) => Promise<T>
+  /** Asks whose values to keep. */
+  resolve: (conflicts: LabelledConflict[]) => Promise<Side>
 }
 
 /** A guard, and its dialog for the caller to render. ActForm passes one to its onSubmit. */
 export function useGuard(): [Guard, ReactNode] {
-  const [open, setOpen] = useState<Question & { resolve: (confirmed: Confirmed) => void; reject: (e: Error) => void }>()
+  const [open, setOpen] = useState<{ key: number; dialog: ReactNode }>()
+  const asked = useRef(0)
+
+  const ask = <T,>(render: (resolve: (answer: T) => void, close: () => void) => ReactNode) =>
+    new Promise<T>((resolve, reject) => {
+      const key = ++asked.current
+      const close = () => {
+        reject(new Cancelled()) // no effect after resolve
+        setOpen((now) => (now?.key === key ? undefined : now))
+      }
+      setOpen({ key, dialog: render(resolve, close) })
+    })
+
   const guard: Guard = {
-    confirm: (question) => new Promise((resolve, reject) => setOpen({ ...question, resolve, reject })),
+    confirm: ({ text, ...question }) =>
+      ask((resolve, close) => (
+        <Confirm {...question} run={async (confirmed) => resolve(confirmed)} onClose={close}>
+          {text}
+        </Confirm>
+      )),
     create: (record, send) => create(record, send, () => guard.confirm(unchecked(record))),
-    save: async (record, send) => (record.isNew ? guard.create(record, send) : send((await reread(record.under + record.name)).checked)),
+    resolve: (conflicts) =>
+      ask((resolve, close) => {
+        const choose = (side: Side) => {
+          resolve(side)
+          close()
+        }
+        return <ConflictDialog conflicts={conflicts} onChoose={choose} onClose={close} />
+      }),
   }
-  const dialog = open && (
-    <Confirm
-      title={open.title}
-      action={open.action}
-      typed={open.typed}
-      look={open.look}
-      run={async (confirmed) => open.resolve(confirmed)}
-      onClose={() => {
-        open.reject(new Cancelled()) // no effect after resolve
-        setOpen((now) => (now === open ? undefined : now))
-      }}
-    >
-      {open.text}
-    </Confirm>
-  )
-  return [guard, dialog]
+  return [guard, open && <Fragment key={open.key}>{open.dialog}</Fragment>]
 }
 
 const unchecked = ({ kind, name }: NewRecord): Question => ({

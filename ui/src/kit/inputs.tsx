@@ -1,6 +1,8 @@
 import { type ComponentProps, type ReactNode, use, useId, useState } from 'react'
 import { Button } from './Button'
+import { isSecret } from './fields'
 import { Icon } from './icons'
+import { PaddingNote } from './PaddedValue'
 import { visible } from './visible'
 import { Wrong } from './wrong'
 
@@ -75,15 +77,19 @@ export function TextField(props: Props<'input'>) {
   return labelled(<input {...discreet} {...attributes} />)
 }
 
-/** A masked input, with a button that reveals it. */
+/** A masked input, with a button that reveals it. ActForm asks before it stores a password with space at either end. */
 export function SecretField(props: Props<'input'>) {
   const [attributes, labelled] = useControl({ ...props, code: true })
   const [shown, show] = useState(false)
+  const isStored = props.autoComplete === 'new-password' || (!props.autoComplete && isSecret(props.field ?? ''))
   return labelled(
-    <div className="input-group">
-      <input {...discreet} {...attributes} type={shown ? 'text' : 'password'} />
-      <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={(shown ? 'Hide ' : 'Show ') + props.label} onPress={() => show(!shown)} />
-    </div>,
+    <>
+      <div className="input-group">
+        <input {...discreet} {...attributes} type={shown ? 'text' : 'password'} data-stored={isStored || undefined} />
+        <Button look="quiet" small icon={shown ? 'eyeOff' : 'eye'} aria-label={(shown ? 'Hide ' : 'Show ') + props.label} onPress={() => show(!shown)} />
+      </div>
+      <PaddingNote value={props.value} onChange={props.onChange} />
+    </>,
   )
 }
 
@@ -98,7 +104,7 @@ export function Select({ options, ...props }: Props<'select'> & { options: { val
     <select {...attributes}>
       {options.map((o) => (
         <option key={o.value} value={o.value}>
-          {visible(o.label)}
+          {visible(o.label, 'sentence')}
         </option>
       ))}
     </select>,

@@ -4,7 +4,8 @@ import { Activity, type FormEvent, type ReactNode, useEffect, useRef, useState }
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from 'react-aria-components'
 import { isForbidden } from '../api/errors'
 import { Button, CopyButton, Icon, Loading, Problem } from '.'
-import { focusField, formFields, validate } from './formFields'
+import { confirmPadding } from './confirmPadding'
+import { focusField, formFields, newPasswords, validate } from './formFields'
 import { type Guard, useGuard } from './guard'
 import { Unsaved } from './leaving'
 import { Name } from './Name'
@@ -176,6 +177,7 @@ export function ActForm({
     void act.run(async () => {
       try {
         validate(element)
+        await confirmPadding(guard, newPasswords(element))
         await onSubmit(guard)
       } catch (error) {
         const found = wrongField(error, formFields(element))
@@ -185,8 +187,13 @@ export function ActForm({
       }
     })
   }
+  // An error is about the input that was submitted.
+  const clearError = () => {
+    act.forget()
+    setWrong(undefined)
+  }
   return (
-    <form ref={form} className="form-grid" onSubmit={submit} aria-label={label ?? action} noValidate>
+    <form ref={form} className="form-grid" onSubmit={submit} onChange={clearError} aria-label={label ?? action} noValidate>
       <Wrong value={wrong}>{children}</Wrong>
       {act.problem !== undefined && !wrong && <Problem error={act.problem} />}
       <div className="row">

@@ -42,7 +42,7 @@ export function Toasts() {
       {shown.map((i) => (
         <div key={i.id} className={`toast ${i.kind}`}>
           <span>
-            <Name>{i.text}</Name>
+            <Name kind="sentence">{i.text}</Name>
           </span>
           <button type="button" aria-label="Dismiss" onClick={() => change(items.filter((o) => o.id !== i.id))}>
             ×

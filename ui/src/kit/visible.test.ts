@@ -13,6 +13,16 @@ test.each([
   expect(visible(name)).toBe(shown)
 })
 
+test.each([
+  ['junk/ in the snapshot', 'junk/ in the snapshot'],
+  ['Saved to /var/backups.', 'Saved to /var/backups.'],
+  ['Delete db ?', 'Delete db␣?'],
+  ['db  saved.', 'db ␣saved.'],
+  ['db\u200b saved.', 'db<U+200B> saved.'],
+])('the sentence %j is shown as %s', (sentence, shown) => {
+  expect(visible(sentence, 'sentence')).toBe(shown)
+})
+
 const names = awkwardNames(104, 2000)
 
 test('different names stay different when a browser collapses spaces and hides characters', () => {
@@ -21,7 +31,7 @@ test('different names stay different when a browser collapses spaces and hides c
       .replace(/\p{Default_Ignorable_Code_Point}|\p{Cc}/gu, '')
       .replace(/\s+/g, ' ')
       .trim()
-  expect(new Set(names.map(visible).map(rendered)).size).toBe(names.length)
+  expect(new Set(names.map((name) => visible(name)).map(rendered)).size).toBe(names.length)
 })
 
 test('typing what is shown, with a space for each ␣, confirms a name', () => {

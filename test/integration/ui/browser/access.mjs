@@ -36,7 +36,7 @@ export async function policies() {
   await api('POST', 'sys/policies/acl/payments', { policy: 'path "secret/data/payments/*" { capabilities = ["list"] }' })
   await retype(text(page), 'path "secret/data/payments/*" {\n  capabilities = ["read", "create"]\n}\n')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
-  await page.getByText('Someone else changed this policy').waitFor()
+  await page.getByText('Someone else changed this').waitFor()
   check((await api('GET', 'sys/policies/acl/payments')).data.policy.includes('list'), 'the other change was overwritten unseen')
   await page.getByRole('button', { name: 'Overwrite theirs' }).click()
   await until('the policy is saved', async () => (await api('GET', 'sys/policies/acl/payments')).data.policy.includes('create'))

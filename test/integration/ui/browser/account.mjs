@@ -28,6 +28,7 @@ export const password = withSampleData(async () => {
   await both(page, 'account')
   const other = (await api('POST', 'staff/auth/userpass/login/ada', { password: first }, '')).auth.client_token
   await changePassword(page, first, ' new “password” ')
+  await page.getByRole('button', { name: 'Keep them' }).click()
   await page.getByText('Password changed.').waitFor()
   equal([await logsIn('staff/', first), await logsIn('staff/', ' new “password” '), await logsIn('', first)], [false, true, true], 'logins')
 

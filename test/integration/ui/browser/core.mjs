@@ -10,11 +10,14 @@ import * as dialogClaims from './dialog-claims.mjs'
 import * as editForms from './edit-forms.mjs'
 import * as exactNames from './exact-names.mjs'
 import * as folderList from './folder-list.mjs'
+import * as folderOutcomes from './folder-outcomes.mjs'
 import * as gettingStarted from './getting-started.mjs'
 import * as grant from './grant.mjs'
+import * as invisibleInput from './invisible-input.mjs'
 import * as overwrite from './overwrite.mjs'
 import * as people from './people.mjs'
 import * as pkiRights from './pki-rights.mjs'
+import * as reopened from './reopened.mjs'
 import * as reports from './reports.mjs'
 import * as rowKeys from './row-keys.mjs'
 import * as secretValues from './secret-values.mjs'
@@ -55,8 +58,10 @@ const parts = {
     ['no overwrite by a token that may not read', overwrite.narrowTokens],
     ['no overwrite of policies and KV 1 secrets', overwrite.unlisted],
     ['no overwrite of an alias', overwrite.alias],
-    ['saving changes only the edited field', editForms.everyForm],
+    ['saving keeps what changed while the form was open', editForms.whileOpen],
     ['saving keeps a secret that cannot be read', editForms.unreadableSecret],
+    ['reopened: every form', reopened.everyForm],
+    ['reopened: dialogs', reopened.dialogs],
   ],
   // This node starts with no mount. Each step creates what it needs.
   guards: [
@@ -84,6 +89,8 @@ const parts = {
     ['compare: few rights and concurrent changes', compare.guards],
     ['delete a folder: only what was counted', deleteFolder.onlyCounted],
     ['delete a folder: checks again after a new sign-in', deleteFolder.newSignIn],
+    ['delete a folder: undo', folderOutcomes.undo],
+    ['move a secret with only metadata', folderOutcomes.move],
     ['a row keeps its input', secretValues.keepInput],
     ['row keys: no overwrite', rowKeys.guards],
     ['a replaced version is not deleted', secretValues.replacedVersion],
@@ -101,6 +108,15 @@ const parts = {
     ['exact names: grant, search and copy', exactNames.actions],
     ['exact names: other records', exactNames.records],
     ['exact names: people', exactNames.people],
+    ['reopened: members of a group', reopened.members],
+    ['reopened: the same field', reopened.sameField],
+    ['reopened: a lost response', reopened.lostResponse],
+    ['reopened: a failed save is taken back', reopened.takenBack],
+    ['reopened: her own entity', reopened.ownEntity],
+    ['reopened: policies', reopened.policies],
+    ['reopened: emptied fields', reopened.emptiedFields],
+    ['invisible input: secrets', invisibleInput.secrets],
+    ['invisible input: passwords', invisibleInput.passwords],
   ],
 }
 

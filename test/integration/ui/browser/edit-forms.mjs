@@ -1,30 +1,23 @@
 // Saving a form changes no field that the user did not touch.
 import { confirm, isWrite, watchWrites } from './confirmations.mjs'
-import { each, field, openForm, submit, withRecords } from './form-fixtures.mjs'
+import { field, openForm, submit, withRecords } from './form-fixtures.mjs'
 import { api, both, check, enter, equal, keys, setting, settled } from './lib.mjs'
 
-async function stored(path) {
+export async function stored(path) {
   const { last_update_time, updated_time, modify_index, ...fields } = (await api('GET', path)).data
   return fields
 }
 
 /** Runs `action`, and waits for the write that it causes. */
-async function written(page, action) {
+export async function written(page, action) {
   const [response] = await Promise.all([page.waitForResponse((r) => isWrite(r.request())), action()])
   if (!response.ok()) throw new Error(`the write failed: ${await response.text()}`)
 }
 
-/** Every edit form changes one field, and all others stay as they were. */
-export const everyForm = () => withRecords(async (all) => {
+/** A form neither resets nor recreates a record that changes while it is open. */
+export const whileOpen = () => withRecords(async () => {
   const page = await enter(keys.root)
   page.on('dialog', (d) => void d.accept()) // leaving a form with input
-  await each(all.filter((r) => r.edit), async ({ path, edit, change: [label, text, changed] }) => {
-    const before = await stored(path)
-    await openForm(page, edit)
-    await field(page, label).fill(text)
-    await written(page, () => submit(field(page, label)))
-    equal(await stored(path), { ...before, ...changed }, 'the record')
-  })
 
   const before = await stored('r-pki/roles/one')
   await openForm(page, ['/secrets/r-pki%2F/show/roles/one?tab=settings'])

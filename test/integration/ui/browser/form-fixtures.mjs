@@ -1,4 +1,4 @@
-// One record of every kind that has a form, with unusual values. overwrite.mjs tries to create each again, and edit-forms.mjs edits each.
+// One record of every kind that has a form, with unusual values. overwrite.mjs tries to create each again, and reopened.mjs edits each.
 import { api, setting } from './lib.mjs'
 
 const engines = { 'r-pki': 'pki', 'r-db': 'database', 'r-transit': 'transit', 'r-ssh': 'ssh', 'r-totp': 'totp' }
@@ -64,6 +64,10 @@ const records = ({ accessor, method }) => [
     create: ['/quotas', 'tab Lease limits', 'button Add a lease limit'], edit: ['/quotas', 'tab Lease limits', 'button one'], change: ['Max leases', '6', { max_leases: 6 }] },
   { path: 'sys/storage/raft/snapshot-auto/config/one', body: { storage_type: 'local', path_prefix: process.env.HOME + '/one', interval: '90h', retain: 3 }, fill: { 'Path prefix': process.env.HOME + '/other' },
     create: ['/cluster', 'tab Snapshots', 'button Add a local schedule'], edit: ['/cluster', 'tab Snapshots', 'button Edit one'], change: ['Retain', '4', { retain: 4 }] },
+  { path: 'sys/quotas/config', body: { rate_limit_exempt_paths: ['sys/health'], enable_rate_limit_response_headers: false }, single: true,
+    edit: ['/quotas', 'tab Settings'], change: ['Rate limit exempt paths', 'sys/leader', { rate_limit_exempt_paths: ['sys/leader'], absolute_rate_limit_exempt_paths: ['sys/leader'] }] },
+  { path: 'sys/storage/raft/autopilot/configuration', body: { max_trailing_logs: 1000, last_contact_threshold: '10s' }, single: true,
+    edit: ['/cluster', 'tab Nodes', 'button Autopilot…'], change: ['Last contact threshold', '11s', { last_contact_threshold: '11s' }] },
   { path: 'sys/config/cors', body: { allowed_origins: ['https://a.example'], allowed_headers: ['X-Custom'] },
     edit: ['/cluster', 'tab CORS'], change: ['Allowed origins', 'https://b.example', { allowed_origins: ['https://b.example'] }] },
   { path: 'sys/config/ui/headers/X-One', body: { values: ['a'] }, typed: 'x-one', label: 'Header', fill: { Values: 'b' }, create: ['/cluster', 'tab CORS', 'button Add a header'] },
@@ -103,6 +107,10 @@ export async function withRecords(use) {
 /** Opens a form in a page that is loaded already: `clicks` are a role and a name each. */
 export async function openForm(page, [path, ...clicks]) {
   await page.goto(new URL('/ui' + path, page.url()).href)
+  await follow(page, clicks)
+}
+
+export async function follow(page, clicks) {
   for (const click of clicks) {
     const [, role, name] = /^(\S+) (.*)/.exec(click)
     await page.getByRole(role, { name, exact: true }).click()

@@ -126,6 +126,7 @@ export const moveEngine = () => withNamespace('moving', async () => {
   await look(page, 'move-engine')
   await click(page, 'button', 'Move…')
   await page.getByText('No Kubernetes operator reports a use').or(page.getByText('Use in Kubernetes is unknown')).waitFor()
+  await absent(page.getByText('The check failed'), 'a failed check')
   await look(page, 'move-engine-question')
   await click(page, 'button', 'Move')
   await page.getByText('kv/ is now at apps/kv/. The move is complete.').waitFor()

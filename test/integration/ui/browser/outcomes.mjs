@@ -210,3 +210,14 @@ export const gaps = withRecords({ 'sys/mounts/claims': { type: 'kv-v2' } }, asyn
   await button(page, 'Gaps (1)').waitFor()
   equal((await api('GET', 'claims/data/prod/db')).data.data, { host: 'prod-db' }, 'the filled value')
 })
+
+export const destroyedMeanwhile = withRecords({ 'sys/mounts/claims': { type: 'kv-v2' } }, async () => {
+  await api('POST', 'claims/data/db', { data: { a: 'b' } })
+  await api('DELETE', 'claims/data/db')
+  const page = await enter(keys.root, '/secrets/claims%2F/show/db')
+  await button(page, 'Undelete').waitFor()
+
+  await api('POST', 'claims/destroy/db', { versions: [1] })
+  await button(page, 'Undelete').click()
+  await page.getByText('Version 1 was destroyed. Nothing was changed.').waitFor()
+})

@@ -138,6 +138,6 @@ export const lineEndings = withMount('2', async () => {
   const page = await enter(keys.root, secretPage)
   await button(page, 'Edit text').click()
   await valueField(page).fill('x\ny')
-  await page.keyboard.press('Enter')
+  await button(page, 'Save').click()
   await eventually(stored, { text: 'x\ny' }, 'the new value')
 })

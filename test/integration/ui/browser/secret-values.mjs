@@ -52,6 +52,7 @@ export const editInRow = withMount('2', async () => {
     await page.keyboard.type('x')
     await page.keyboard.press('Shift+Enter')
     await page.keyboard.press('Enter')
+    await button(page, 'Keep them').click()
     await focused(button(page, 'Edit __proto__'))
 
     await typeValue(page, 'big', '12a')

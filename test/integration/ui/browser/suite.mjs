@@ -28,6 +28,7 @@ import * as leastPrivilege from './least-privilege.mjs'
 import * as links from './links.mjs'
 import * as listSummaries from './list-summaries.mjs'
 import * as mfa from './mfa.mjs'
+import * as nextSteps from './next-steps.mjs'
 import * as oidcProvider from './oidc-provider.mjs'
 import * as outage from './outage.mjs'
 import * as outcomes from './outcomes.mjs'
@@ -176,9 +177,8 @@ const parts = {
     ['Kubernetes: workloads and last readers', kubernetes.workloads],
     ['Kubernetes: before a deletion', kubernetes.beforeDeletion],
     ['outcomes: counts of a copy and a deletion', folderOutcomes.counts],
-    ['outcomes: a move with only metadata', folderOutcomes.move],
-    ['outcomes: undo a folder’s deletion', folderOutcomes.undo],
     ['outcomes: undo without access to metadata', folderOutcomes.undoWithoutMetadata],
+    ['outcomes: a version that was destroyed meanwhile', outcomes.destroyedMeanwhile],
     ['outcomes: transit', outcomes.transit],
     ['outcomes: an edit clears a check', outcomes.typedChecks],
     ['outcomes: an expired certificate', outcomes.expiredCertificate],
@@ -187,6 +187,16 @@ const parts = {
     ['outcomes: audit filters and denials', outcomes.auditLog],
     ['outcomes: a parent’s second factor', outcomes.inheritedMethod],
     ['outcomes: deleted and empty values are gaps', outcomes.gaps],
+    ['use it: the server address', useIt.serverAddress],
+    ['leases with a rule for *', nextSteps.leases],
+    ['people: unlock', nextSteps.lockout],
+    ['people: the invitation again', nextSteps.invitation],
+    ['sign in: the namespace', nextSteps.namespaceAtSignIn],
+    ['account: a short password', nextSteps.shortPassword],
+    ['move an engine', nextSteps.moveEngine],
+    ['move an auth method', nextSteps.moveAuthMethod],
+    ['run a schedule now', nextSteps.runSchedule],
+    ['restore twice', nextSteps.restoreTwice],
     ['360 pixels, access', access.smallAccess],
     ['360 pixels, operate', smallScreen.operatorPages],
     ['reports: who has access', reports.who],
@@ -266,6 +276,7 @@ const parts = {
   // Every page, by following links.
   walk: [
     ['walk: as root', everyPage.asRoot],
+    ['walk: as the administrator', everyPage.asAdministrator],
     ['walk: with few rights', everyPage.withFewRights],
     ['walk: in a namespace', everyPage.inNamespace],
     ['names: one person has one name', displayFormats.onePerson],

@@ -88,6 +88,9 @@ export function CheckAccess() {
           </Check>
         </ActForm>
       </div>
+      {isChecked && target === 'role' && (
+        <p className="muted">A user or role is checked as for a new login. A token does not gain the policies that its user or role got later.</p>
+      )}
       {isChecked && <Result input={input} target={target} />}
     </div>
   )

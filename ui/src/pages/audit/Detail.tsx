@@ -2,6 +2,7 @@ import { Link } from '@tanstack/react-router'
 import { useMay, useNamespace } from '../../api/queries'
 import { Badge, Button, CopyButton, Dialog, Note } from '../../kit'
 import { Facts, Snippet } from '../../kit/parts'
+import { visible } from '../../kit/visible'
 import { When } from '../../kit/When'
 import type { AuditRecord } from './audit'
 import { Caller } from './Caller'
@@ -31,7 +32,7 @@ function ExplanationLink({ of: record }: { of: AuditRecord }) {
 export function Detail({ record: r, onClose, onRequest }: { record: AuditRecord; onClose: () => void; onRequest?: (id: string) => void }) {
   const { auth, request: q } = r
   return (
-    <Dialog title={`${q.operation} ${q.path}`} onClose={onClose} wide>
+    <Dialog title={`${q.operation} ${visible(q.path)}`} onClose={onClose} wide>
       <ExplanationLink of={r} />
       <Facts
         of={[

@@ -1,5 +1,6 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
+import { trimTyped } from '../../api/names'
 import { mounts, useNamespace } from '../../api/queries'
 import { Badge, Button, Check, Empty, Loading, Name, Note, Problem, Segments, Select, Table, TextField } from '../../kit'
 import { bytes } from '../../kit/parts'
@@ -71,7 +72,7 @@ export function Log({ holds, onHolds, fallback }: { holds: string; onHolds: (tex
     const isSamePath = typed.path === applied.path
     const path = isSamePath ? filter.path : logged(typed.path, mounted?.secret)
     setApplied(typed)
-    setFilter({ ...filter, name: typed.name, path, exact: filter.exact && isSamePath, ...change })
+    setFilter({ ...filter, name: trimTyped(typed.name, asked.name), path, exact: filter.exact && isSamePath, ...change })
   }
   const pages = found.data?.pages ?? []
   const records = merge(

@@ -1,6 +1,6 @@
-import { useQuery } from '@tanstack/react-query'
 import { useRequestSchema } from '../../api/schema'
 import { ConfigForm } from '../../kit/ConfigForm'
+import { useFresh } from '../../kit/Fresh'
 import { Loaded } from '../../kit/parts'
 import { kinds, settings } from './methods'
 
@@ -8,7 +8,7 @@ import { kinds, settings } from './methods'
 export function Config({ at, type }: { at: string; type: string }) {
   const path = `auth/${at}/config`
   const described = useRequestSchema(`/${path}`)
-  const found = useQuery(settings(path))
+  const found = useFresh(settings(path))
   const kind = kinds[type]
   return (
     <Loaded of={described}>

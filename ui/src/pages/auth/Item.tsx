@@ -6,6 +6,7 @@ import { isForbidden } from '../../api/errors'
 import { allows, capabilities } from '../../api/queries'
 import { useRequestSchema, withHints } from '../../api/schema'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast, warn } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import type { Guard } from '../../kit/guard'
 import { ActForm, Trail } from '../../kit/parts'
 import { current, Fields } from '../../kit/SchemaForm'
@@ -62,7 +63,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const [deleting, setDeleting] = useState(false)
   const [leftovers, setLeftovers] = useState<string[]>()
   const described = useRequestSchema(`/${base}/${items?.param}`, !!items)
-  const found = useQuery({ ...settings(`${base}/${name}`), enabled: !!items && !!name })
+  const found = useFresh({ ...settings(`${base}/${name}`), enabled: !!items && !!name })
   const { data: caps } = useQuery({ ...capabilities([`${base}/${name ?? (called.trim() || 'new')}`]), enabled: !!items, select: (c) => Object.values(c)[0] })
   const schema = described.data && { ...withHints(described.data, items?.hints), required: name ? [] : items?.needs }
   const now = found.data
@@ -92,14 +93,23 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   const form = edits.of({ ...schema, required: schema.required?.filter((field) => !isOptional(field, values)) }, stored)
   const may = allows(caps, name ? 'update' : (items.createNeeds ?? 'create'))
   const changed = () => client.invalidateQueries({ queryKey: ['auth'] })
-  const save = async (guard: Guard) => {
-    const record = { kind: items.one, under: `${base}/`, name: name ?? called.trim(), isNew: !name }
-    const answer = await guard.save(record, (checked) => writeFields(`${base}/${record.name}`, name ? form.changes() : form.all(fields), checked))
+  const update = async (guard: Guard) => {
+    const path = `${base}/${name}`
+    const response = await form.save(guard, {
+      path,
+      send: (changes, checked) => writeFields(path, changes, checked),
+      refresh: changed,
+      saved: `${name} saved.`,
+    })
+    warn(response?.warnings)
+  }
+  const create = async (guard: Guard) => {
+    const record = { kind: items.one, under: `${base}/`, name: called.trim() }
+    const response = await guard.create(record, (checked) => writeFields(`${base}/${record.name}`, form.all(fields), checked))
     await changed()
-    warn(answer?.warnings)
-    toast(`${name ?? called.trim()} saved.`)
-    if (name) edits.reset()
-    else void navigate({ to: '/auth/$mount/$of/edit/$name', params: { mount: at, of, name: called.trim() }, ignoreBlocker: true })
+    warn(response?.warnings)
+    toast(`${record.name} saved.`)
+    void navigate({ to: '/auth/$mount/$of/edit/$name', params: { mount: at, of, name: record.name }, ignoreBlocker: true })
   }
   const leave = async () => {
     for (const key of ['auth', 'identity', 'tokens']) await client.invalidateQueries({ queryKey: [key], refetchType: 'none' })
@@ -122,7 +132,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
             label={items.one}
             unsaved={edits.dirty || !!called}
             disabled={!may || (!name && !called.trim()) || (!!name && !edits.dirty)}
-            onSubmit={save}
+            onSubmit={name ? update : create}
           >
             {!name && <TextField label="Name" field="name" hint={items.nameHint} value={called} onChange={setCalled} code required autoFocus />}
             <Fields {...form.props} first={first} rest={fields} />

@@ -16,7 +16,7 @@ export function LeftoversDialog({ title, warnings, onClose }: { title: string; w
         {leftovers.map(({ text, command }, i) => (
           <div key={command ?? text} className="stack-s">
             <p className="break">
-              <Name>{text}</Name>
+              <Name kind="sentence">{text}</Name>
             </p>
             {command && <Snippet title={`Command ${i + 1}`} text={command} plain />}
           </div>

@@ -5,8 +5,9 @@ import { remove, write } from '../../api/client'
 import { type Mount, mounts, mountsChanged, plugins, useMay } from '../../api/queries'
 import { Badge, Button, Confirm, Dialog, Empty, Menu, type MenuEntry, Name, PageHead, Select, Table, TextField, toast } from '../../kit'
 import { ActForm, Loaded } from '../../kit/parts'
+import { visible } from '../../kit/visible'
+import MoveMount from '../mounts/MoveMount'
 import Tune from '../mounts/Tune'
-import MoveMount from '../secrets/MoveMount'
 import { kinds } from './methods'
 
 type Ask = { what: 'enable' } | { what: 'tune' | 'disable'; path: string } | { what: 'move'; path: string; mount: Mount }
@@ -78,7 +79,7 @@ export default function Methods() {
           {ask?.what === 'move' && <MoveMount under="auth/" path={ask.path} mount={ask.mount} onClose={() => setAsk(undefined)} />}
           {ask?.what === 'disable' && (
             <Confirm
-              title={`Disable ${ask.path}/?`}
+              title={`Disable ${visible(ask.path)}/?`}
               action="Disable"
               typed={ask.path}
               onClose={() => setAsk(undefined)}

@@ -182,7 +182,6 @@ export function useMethod(at: string) {
 export const settings = (path: string) =>
   queryOptions({
     queryKey: ['auth', path],
-    refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => {
       try {
         const { data } = await readFields(path, { signal })

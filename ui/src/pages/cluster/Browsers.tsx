@@ -2,8 +2,9 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { list, read, remove, write } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { Badge, Button, Check, Confirm, Dialog, Empty, Note, Table, TextArea, TextField, toast } from '../../kit'
+import { Button, Confirm, Dialog, Empty, Note, Table, TextArea, TextField } from '../../kit'
 import { ActForm, Card, Loaded } from '../../kit/parts'
+import { Cors } from './Cors'
 
 /** What web browsers are told: who may use the API from other pages, and headers of this UI. */
 export function Browsers() {
@@ -14,95 +15,6 @@ export function Browsers() {
       {mayCors && <Cors />}
       {mayHeaders && <Headers />}
     </div>
-  )
-}
-
-const lines = (text: string) => text.split(/[\s,]+/).filter(Boolean)
-
-/** The server lists its standard headers first, up to X-Vault-Token, and would add them again. */
-const customHeaders = (all: string[]) => all.slice(all.indexOf('X-Vault-Token') + 1)
-
-function Cors() {
-  const client = useQueryClient()
-  const found = useQuery({
-    queryKey: ['browsers', 'cors'],
-    refetchOnWindowFocus: false,
-    queryFn: async ({ signal }) => (await read('sys/config/cors', { signal })).data,
-  })
-  const [typed, setTyped] = useState<string>()
-  const [credentials, setCredentials] = useState<boolean>()
-  const [ending, end] = useState(false)
-  const may = useMay('sys/config/cors', 'update', 'sudo')
-  const changed = async () => {
-    await client.invalidateQueries({ queryKey: ['browsers'] })
-    setTyped(undefined)
-    setCredentials(undefined)
-  }
-  return (
-    <Loaded of={found}>
-      {(now) => {
-        const text = typed ?? (now.allowed_origins ?? []).join('\n')
-        return (
-          <Card
-            title={
-              <span className="row">
-                Cross-origin access (CORS) <Badge kind={now.enabled ? 'warn' : 'good'}>{now.enabled ? 'allowed' : 'not allowed'}</Badge>
-              </span>
-            }
-            actions={
-              may &&
-              now.enabled && (
-                <Button small onPress={() => end(true)}>
-                  Disable…
-                </Button>
-              )
-            }
-          >
-            <ActForm
-              action="Save"
-              label="Origins"
-              unsaved={typed !== undefined}
-              disabled={!may || lines(text).length === 0}
-              onSubmit={async () => {
-                // A write replaces all settings, including the headers that this form does not show.
-                const { data: stored } = await read('sys/config/cors')
-                await write('sys/config/cors', {
-                  allowed_origins: typed === undefined ? (stored.allowed_origins ?? []) : lines(typed),
-                  allowed_headers: customHeaders(stored.allowed_headers ?? []),
-                  allow_credentials: credentials ?? stored.allow_credentials,
-                })
-                await changed()
-                toast('Saved.')
-              }}
-            >
-              <TextArea
-                label="Allowed origins"
-                field="allowed_origins"
-                hint="One per line, such as https://console.example.com. Enter * to allow every website."
-                value={text}
-                onChange={setTyped}
-                rows={3}
-                code
-              />
-              <Check checked={credentials ?? now.allow_credentials ?? false} onChange={setCredentials}>
-                Allow client certificates
-              </Check>
-              {lines(text).includes('*') && <Note kind="warn">With *, any website that a user opens can send requests to this server.</Note>}
-            </ActForm>
-            {ending && (
-              <Confirm
-                title="Disable cross-origin access?"
-                action="Disable"
-                onClose={() => end(false)}
-                run={(confirmed) => remove('sys/config/cors', confirmed).then(changed)}
-              >
-                Requests from other origins will be refused.
-              </Confirm>
-            )}
-          </Card>
-        )
-      }}
-    </Loaded>
   )
 }
 

@@ -3,7 +3,8 @@ import { useState } from 'react'
 import { write } from '../../api/client'
 import { haStatus, useMay } from '../../api/queries'
 import { useRequestSchema } from '../../api/schema'
-import { Badge, Button, Confirm, Dialog, Loading, Note, Table, toast } from '../../kit'
+import { Badge, Button, Confirm, counted, Dialog, Loading, Note, Table, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import { ActForm, Loaded, Snippet, seconds } from '../../kit/parts'
 import { SchemaForm } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
@@ -81,6 +82,7 @@ export function Nodes() {
                       <StateBadge node={n} />
                       {!n.voter && <Badge>no vote</Badge>}
                       {n.health && !n.health.healthy && <Badge kind="bad">unhealthy</Badge>}
+                      {!n.health && !n.leader && <Badge>health unknown</Badge>}
                     </span>
                   ),
                 },
@@ -88,7 +90,7 @@ export function Nodes() {
                 {
                   head: 'Behind',
                   cell: (n) =>
-                    n.lag === undefined ? '—' : n.lag === 0 ? <span className="muted">nothing</span> : <span>{n.lag.toLocaleString('en')} entries</span>,
+                    n.lag === undefined ? '—' : n.lag === 0 ? <span className="muted">nothing</span> : <span>{counted(n.lag, 'entry', 'entries')}</span>,
                 },
                 { head: 'Last contact', cell: (n) => (n.leader ? <span className="muted">leads</span> : n.health ? contact(n.health.last_contact) : '—') },
                 { head: 'Version', cell: (n) => n.health?.version ?? n.api?.version ?? '—' },
@@ -168,11 +170,15 @@ function Join({ leader, onClose }: { leader: string; onClose: () => void }) {
   )
 }
 
+const limits = ['last_contact_threshold', 'dead_server_last_contact_threshold', 'max_trailing_logs', 'server_stabilization_time']
+
 function AutopilotForm({ onClose }: { onClose: () => void }) {
   const client = useQueryClient()
   const path = 'sys/storage/raft/autopilot/configuration'
-  const { data: schema } = useRequestSchema(`/${path}`)
-  const found = useQuery(settings(path))
+  const { data: described } = useRequestSchema(`/${path}`)
+  // The server would store an empty limit as 0, which no node meets.
+  const schema = described && { ...described, required: limits }
+  const found = useFresh(settings(path))
   const edits = useEdits()
   return (
     <Dialog title="Autopilot" onClose={onClose}>
@@ -185,9 +191,9 @@ function AutopilotForm({ onClose }: { onClose: () => void }) {
               action="Save"
               cancel={onClose}
               disabled={!edits.dirty}
-              onSubmit={async () => {
-                await write(path, edits.of(schema, now).changes())
-                await client.invalidateQueries({ queryKey: ['auth', path] })
+              onSubmit={async (guard) => {
+                const refresh = () => client.invalidateQueries({ queryKey: ['auth', path] })
+                await edits.of(schema, now).save(guard, { path, send: (changes) => write(path, changes), refresh, saved: 'Saved.' })
                 onClose()
               }}
             >

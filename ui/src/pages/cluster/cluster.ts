@@ -27,7 +27,8 @@ export function nodes(all: SysServer[], pilot: AutopilotState | undefined, ha: S
   return all.map((m) => {
     const health = pilot?.servers[m.node_id]
     const api = ha.find((h) => h.cluster_address.replace(/^https?:\/\//, '') === m.address) ?? (all.length === 1 ? ha[0] : undefined)
-    const state = m.leader ? 'active' : api?.sealed ? 'sealed' : 'standby'
+    const isSealed = api?.sealed && health?.healthy !== false // a stopped node keeps its last report
+    const state = m.leader ? 'active' : isSealed ? 'sealed' : 'standby'
     return { ...m, state, health, api, lag: health && head - health.last_index }
   })
 }

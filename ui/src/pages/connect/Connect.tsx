@@ -40,11 +40,11 @@ export function Connect({ source }: { source: Source }) {
   const enabled = form.methods.includes(app.mount)
   const texts = previews(mode, source, app)
   const submit = async (guard: Guard) => {
-    form.rememberAddress()
     if (mode === 'git') await checkName(source, app).catch((e) => isForbidden(e) || Promise.reject(e))
+    if (mode === 'create') await grantAccess(source, app, guard)
+    form.rememberAddress()
     if (mode !== 'create')
       return save(`${app.namespace}-${app.name}.yaml`, isNew ? Object.values(texts).join('---\n') : vaultSecret(source, app), 'application/yaml')
-    await grantAccess(source, app, guard)
     await Promise.all(['access', 'auth', 'policies'].map((key) => client.invalidateQueries({ queryKey: [key] })))
     form.choose(rolePath(app), app)
     setCreated(roleCommand(source, app))

@@ -49,6 +49,7 @@ export function validate(app: Application, isNew: boolean): Problems {
     ...(!isName(app.name) && { name: nameRule }),
     ...(app.mount.split('/').includes('') && { mount: 'Enter a path without outer slashes, such as kubernetes.' }),
     ...(!/^https?:\/\/[^\s?#@]+$/.test(app.address) && { address: 'Enter a URL that starts with http:// or https://, without “?”, “#” or “@”.' }),
+    ...(/^https?:\/\/[^/]+\/(ui|v1)(\/|$)/.test(app.address) && { address: 'Omit the path, such as /ui/.' }),
     ...(!(isLabel(authNamespace) && isName(authName)) && { vaultAuth: 'Enter NAMESPACE/NAME.' }),
   }
 }

@@ -1,10 +1,10 @@
-import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { useMay } from '../../api/queries'
 import { find } from '../../api/records'
 import { PageHead } from '../../kit'
 import { ConfigForm } from '../../kit/ConfigForm'
+import { useFresh } from '../../kit/Fresh'
 import { Card, Facts, Loaded } from '../../kit/parts'
 import { words } from '../../kit/SchemaForm'
 import { Described } from '../../kit/Settings'
@@ -14,10 +14,9 @@ import { engineKey, pageLink } from './records'
 
 /** The record at `config`; null if the engine is not configured. */
 export const useEngineConfig = (mount: string, enabled = true) =>
-  useQuery({
+  useFresh({
     queryKey: [...engineKey(mount), 'configuration'],
     queryFn: async () => (await find(`${mount}config`)) ?? null,
-    refetchOnWindowFocus: false,
     enabled,
   })
 

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { remove } from '../../api/client'
@@ -7,6 +7,7 @@ import type { Confirmed } from '../../api/permits'
 import { useMay } from '../../api/queries'
 import type { Fields } from '../../api/records'
 import { Button, Confirm, capital, Empty, Note, PageHead, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import { mayDiscard } from '../../kit/leaving'
 import { type TabOf, Tabs, Trail } from '../../kit/parts'
 import { type FormLayout, Settings } from '../../kit/Settings'
@@ -33,7 +34,7 @@ interface Props {
 export function RecordPage({ mount, of, name, form, instead, toFields, actions, tabs = [], children }: Props) {
   const client = useQueryClient()
   const navigate = useNavigate()
-  const found = useQuery({ ...record(mount, of.id, name), select: toFields })
+  const found = useFresh({ ...record(mount, of.id, name), select: toFields })
   const links = linksOf(mount, of)
   const mayCreate = useMay(isMissing(found.error) ? `${mount}${of.id}/${name}` : '', of.createNeeds ?? 'create')
   // A page that has loaded stays, because it may show credentials.
@@ -52,9 +53,9 @@ export function RecordPage({ mount, of, name, form, instead, toFields, actions, 
     await client.invalidateQueries({ queryKey: engineKey(mount) })
     if (isNew) void navigate({ ...links.page(savedName), ignoreBlocker: true })
   }
-  const route = { under: `${mount}${of.id}/`, replaces: !!of.replaces, createNeeds: of.createNeeds }
+  const route = { under: `${mount}${of.id}/`, replaces: !!of.replaces, createNeeds: of.createNeeds, toFields }
   const settings = instead || (form && <Settings {...form} {...route} one={of.one} name={name} found={found} shown={readOnlyValue} saved={saved} />)
-  const mayRead = !!found.data || (found.isError && !isForbidden(found.error))
+  const mayRead = !!found.data || (!!found.error && !isForbidden(found.error))
   const settingsTab = mayRead && { id: 'settings', label: 'Settings', show: () => settings }
   const title = name || `Create ${/^[aeiou]/i.test(of.one) ? 'an' : 'a'} ${of.one}`
   return (

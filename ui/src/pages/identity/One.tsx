@@ -1,21 +1,21 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useParams } from '@tanstack/react-router'
 import { useState } from 'react'
 import { remove, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import type { SysAliasInfo } from '../../api/generated'
-import { mounts, useMay } from '../../api/queries'
-import { reread } from '../../api/records'
-import { Badge, Button, Check, Confirm, Dialog, Empty, Name, Note, PageHead, Select, Table, TextArea, TextField, toast } from '../../kit'
-import { differing } from '../../kit/fields'
-import PolicyField from '../../kit/PolicyField'
+import { useMay, useSession } from '../../api/queries'
+import { Badge, Button, Confirm, Dialog, Empty, Name, PageHead, Table, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import { ActForm, Card, Facts, Loaded, Trail } from '../../kit/parts'
-import { namesOf } from '../../kit/policyNames'
 import { When } from '../../kit/When'
-import { type Entity, type Group, hasAlias, isGroup, lines, type Of, one, pairs } from './identity'
-import { isGenerated, labelOf } from './labels'
+import { AliasDialog } from './AliasDialog'
+import { type Entity, type Group, isGroup, type Of, one } from './identity'
+import { labelOf } from './labels'
+import { inOneLine } from './metadata'
 import { Pick } from './Pick'
 import { PersonPage } from './people/PersonPage'
+import { RecordForm } from './RecordForm'
 
 export function EntityPage() {
   return <One of="entity" />
@@ -26,7 +26,7 @@ export function GroupPage() {
 
 function One({ of }: { of: Of }) {
   const { id = '' } = useParams({ strict: false })
-  const found = useQuery({ ...one(of, id), refetchOnWindowFocus: false })
+  const found = useFresh(one(of, id))
   if (isMissing(found.error))
     return (
       <Empty icon="people" title={`There is no such ${of}`}>
@@ -41,7 +41,9 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
   const navigate = useNavigate()
   const path = `identity/${of}/id/${it.id}`
   const may = useMay(path, 'update')
-  const mayDelete = useMay(path, 'delete')
+  const state = useSession()
+  const isOwn = state.kind !== 'out' && state.who.entity === it.id
+  const mayDelete = useMay(path, 'delete') && !isOwn
   const mayMerge = useMay('identity/entity/merge', 'update')
   const [ask, setAsk] = useState<'delete' | 'merge'>()
   const changed = () => client.invalidateQueries({ queryKey: ['identity'] })
@@ -78,7 +80,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
   if (!isGroup(it)) {
     const settings = (
       <div className="stack">
-        <Form of={of} it={it} may={may} onDone={changed} />
+        <RecordForm of={of} it={it} may={may} isOwn={isOwn} onDone={changed} />
         <EntityAliases it={it} may={may} onDone={changed} />
         <Card title="Entity">
           <Facts
@@ -110,146 +112,10 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
         {actions}
       </PageHead>
       <div className="stack">
-        <Form of={of} it={it} may={may} onDone={changed} />
+        <RecordForm of={of} it={it} may={may} onDone={changed} />
         {it.type === 'external' && <GroupAlias it={it} may={may} onDone={changed} />}
       </div>
     </div>
-  )
-}
-
-function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolean; onDone: () => Promise<void> }) {
-  const [name, setName] = useState(it.name)
-  const [policies, setPolicies] = useState((it.policies ?? []).join('\n'))
-  const [metadata, setMetadata] = useState(lines(it.metadata))
-  const [disabled, setDisabled] = useState(!isGroup(it) && it.disabled)
-  const [entities, setEntities] = useState(isGroup(it) ? (it.member_entity_ids ?? []) : [])
-  const [groups, setGroups] = useState(isGroup(it) ? (it.member_group_ids ?? []) : [])
-  const internal = isGroup(it) && it.type === 'internal'
-  const typed = { name, policies, metadata, disabled, member_entity_ids: entities, member_group_ids: groups }
-  const [saved, setSaved] = useState(typed)
-  const changes: Partial<typeof typed> = differing(typed, saved)
-  const body = () => ({
-    ...changes,
-    name: changes.name?.trim(),
-    policies: changes.policies === undefined ? undefined : namesOf(policies),
-    metadata: changes.metadata === undefined ? undefined : pairs(metadata),
-  })
-  return (
-    <div className="card pad">
-      <ActForm
-        action="Save"
-        label={of}
-        unsaved={Object.keys(changes).length > 0}
-        disabled={!may || !name.trim()}
-        onSubmit={async () => {
-          const path = `identity/${of}/id/${it.id}` as const
-          await write(path, body(), (await reread(path)).checked)
-          setSaved(typed)
-          await onDone()
-          toast('Saved. The change takes effect on the next request.')
-        }}
-      >
-        <div className="form-grid">
-          <TextField
-            label="Name"
-            field="name"
-            hint={isGenerated(it.name) && 'The server generated this name. Until you change it, the UI shows the login name instead.'}
-            value={name}
-            onChange={setName}
-          />
-          {of === 'group' && (
-            <PolicyField
-              label="Policies"
-              field="policies"
-              hint="These policies apply in addition to a token’s own policies."
-              value={policies}
-              onChange={setPolicies}
-            />
-          )}
-          <TextArea label="Metadata" field="metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
-          {internal && <Pick label="Member entities" field="member_entity_ids" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
-          {internal && <Pick label="Member groups" field="member_group_ids" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
-        </div>
-        {of === 'entity' && (
-          <Check checked={disabled} onChange={setDisabled}>
-            Disabled: its tokens are refused, and it cannot sign in
-          </Check>
-        )}
-        {!may && <Note>Your token may read this but not change it.</Note>}
-      </ActForm>
-    </div>
-  )
-}
-
-/** An alias to add, or one that is there: whom a method's logins are of. */
-function AliasForm({
-  of,
-  it,
-  alias,
-  onClose,
-  onDone,
-}: {
-  of: Of
-  it: Entity | Group
-  alias?: Partial<SysAliasInfo>
-  onClose: () => void
-  onDone: () => Promise<void>
-}) {
-  const { data } = useQuery(mounts)
-  const [name, setName] = useState(alias?.name ?? '')
-  const [chosen, setChosen] = useState(alias?.mount_accessor ?? '')
-  const [metadata, setMetadata] = useState(lines(alias?.custom_metadata ?? null))
-  const methods = Object.entries(data?.auth ?? {}).flatMap(([label, m]) => (label !== 'token/' && m.accessor ? [{ value: m.accessor, label }] : [])) // of a method that one may only know of, nothing is told
-  const accessor = chosen || methods[0]?.value || ''
-  const typed = { name, accessor, metadata }
-  const [before] = useState(typed)
-  return (
-    <Dialog title={alias ? `Change ${alias.name}` : of === 'entity' ? 'Add an alias' : 'Group in the auth method'} onClose={onClose}>
-      <ActForm
-        action={alias ? 'Save' : 'Add'}
-        cancel={onClose}
-        disabled={!name.trim() || !accessor}
-        onSubmit={async (guard) => {
-          const changes: Partial<typeof typed> = alias ? differing(typed, before) : typed
-          const body = {
-            name: changes.name?.trim(),
-            mount_accessor: changes.accessor,
-            ...(of === 'entity' && changes.metadata !== undefined && { custom_metadata: pairs(metadata) }),
-          }
-          if (alias) {
-            const path = `identity/${of}-alias/id/${alias.id}` as const
-            await write(path, body, (await reread(path)).checked)
-          } else {
-            await guard.create({ kind: 'alias', name: name.trim(), exists: () => hasAlias(of, name.trim(), accessor) }, (checked) =>
-              write(`identity/${of}-alias`, { ...body, canonical_id: it.id }, checked),
-            )
-          }
-          await onDone()
-          onClose()
-        }}
-      >
-        <Select label="Auth method" field="mount_accessor" value={accessor} onChange={setChosen} options={methods} />
-        <TextField
-          label="Name in the auth method"
-          field="name"
-          hint="For example a username, the UID of a service account, a role ID or a group name."
-          value={name}
-          onChange={setName}
-          code
-        />
-        {of === 'entity' && (
-          <TextArea
-            label="Alias metadata"
-            field="custom_metadata"
-            hint="key=value, one per line. Policy templates can use this metadata."
-            value={metadata}
-            onChange={setMetadata}
-            rows={2}
-            code
-          />
-        )}
-      </ActForm>
-    </Dialog>
   )
 }
 
@@ -284,7 +150,7 @@ function EntityAliases({ it, may, onDone }: { it: Entity; may: boolean; onDone: 
           },
           { head: 'Auth method', cell: (a) => <code>{a.mount_path}</code> },
           { head: 'Type', cell: (a) => a.mount_type },
-          { head: 'Metadata', cell: (a) => <span className="muted break">{lines(a.custom_metadata ?? null).replaceAll('\n', ', ')}</span> },
+          { head: 'Metadata', cell: (a) => <span className="muted break">{inOneLine(a.custom_metadata)}</span> },
           {
             head: 'Actions',
             hideHead: true,
@@ -299,7 +165,7 @@ function EntityAliases({ it, may, onDone }: { it: Entity; may: boolean; onDone: 
           },
         ]}
       />
-      {open && <AliasForm of="entity" it={it} alias={open === 'new' ? undefined : open} onClose={() => setOpen(undefined)} onDone={onDone} />}
+      {open && <AliasDialog of="entity" owner={it.id} alias={open === 'new' ? undefined : open} onClose={() => setOpen(undefined)} onDone={onDone} />}
       {ending && (
         <Confirm
           title={`Remove ${ending.name}?`}
@@ -347,7 +213,7 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           An external group gets its members from a group that an auth method reports, such as an LDAP group. Choose the method and one of its groups.
         </p>
       )}
-      {ask === 'change' && <AliasForm of="group" it={it} alias={alias} onClose={() => setAsk(undefined)} onDone={onDone} />}
+      {ask === 'change' && <AliasDialog of="group" owner={it.id} alias={alias} onClose={() => setAsk(undefined)} onDone={onDone} />}
       {ask === 'remove' && alias && (
         <Confirm
           title={`Remove ${alias.name}?`}

@@ -64,22 +64,3 @@ export async function hasAlias(of: Of, name: string, accessor: string) {
     return (await listNamed(of)).some((listed) => listed.aliases?.some((a) => a.mount_accessor === accessor && sameName(a.name, name)))
   }
 }
-
-/** Lines of key=value as an object. Throws Error for a line that is none. */
-export function pairs(text: string): Record<string, string> {
-  return Object.fromEntries(
-    text
-      .split('\n')
-      .map((l) => l.trim())
-      .filter(Boolean)
-      .map((l) => {
-        const at = l.indexOf('=')
-        if (at < 1) throw new Error(`"${l}" is not key=value.`)
-        return [l.slice(0, at).trim(), l.slice(at + 1).trim()]
-      }),
-  )
-}
-export const lines = (o: Record<string, string> | null) =>
-  Object.entries(o ?? {})
-    .map(([k, v]) => `${k}=${v}`)
-    .join('\n')

@@ -1,11 +1,13 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { readFields, writeFields } from '../../api/client'
-import { reread } from '../../api/records'
-import { useRequestSchema } from '../../api/schema'
-import { Dialog, Loading, Problem, toast } from '../../kit'
-import { ActForm } from '../../kit/parts'
+import { writeFields } from '../../api/client'
+import type { Fields as Stored } from '../../api/records'
+import { type Schema, useRequestSchema } from '../../api/schema'
+import { Dialog } from '../../kit'
+import { Fresh } from '../../kit/Fresh'
+import type { Guard } from '../../kit/guard'
+import { ActForm, Loaded } from '../../kit/parts'
 import { Fields } from '../../kit/SchemaForm'
 import { useEdits } from '../../kit/useEdits'
+import { visible } from '../../kit/visible'
 
 const tunable = [
   'description',
@@ -21,38 +23,28 @@ const fields = { mounts: tunable, auth: [...tunable.slice(0, 3), 'token_type', .
 
 /** The settings that every secrets engine (`of` mounts) or auth method has, of the one at `path`, which has no slash at its end. */
 export default function Tune({ of, path, onClose, onDone }: { of: keyof typeof fields; path: string; onClose: () => void; onDone: () => Promise<void> }) {
-  const client = useQueryClient()
   const at = `sys/${of}/${path}/tune`
-  const { data: schema, error: undescribed } = useRequestSchema(`/sys/${of}/{path}`)
-  const { data: now, error } = useQuery({
-    queryKey: ['tune', at],
-    refetchOnWindowFocus: false,
-    queryFn: async ({ signal }) => (await readFields(at, { signal })).data,
-  })
+  const described = useRequestSchema(`/sys/${of}/{path}`)
   const edits = useEdits()
-  const problem = error ?? undescribed
-  if (!schema || !now)
+
+  function formOf(schema: Schema, stored: Stored) {
+    const form = edits.of(schema, stored)
+
+    async function submit(guard: Guard) {
+      await form.save(guard, { path: at, send: (changes, checked) => writeFields(at, changes, checked), refresh: onDone, saved: `${path}/ tuned.` })
+      onClose()
+    }
+
     return (
-      <Dialog title={`Tune ${path}/`} onClose={onClose}>
-        {problem ? <Problem error={problem} /> : <Loading />}
-      </Dialog>
-    )
-  const form = edits.of(schema, now)
-  return (
-    <Dialog title={`Tune ${path}/`} onClose={onClose}>
-      <ActForm
-        action="Save"
-        cancel={onClose}
-        onSubmit={async () => {
-          await writeFields(at, form.changes(), (await reread(at)).checked)
-          await client.invalidateQueries({ queryKey: ['tune', at] })
-          await onDone()
-          toast(`${path}/ tuned.`)
-          onClose()
-        }}
-      >
+      <ActForm action="Save" cancel={onClose} disabled={!edits.dirty} onSubmit={submit}>
         <Fields {...form.props} first={fields[of].slice(0, 3)} rest={fields[of].slice(3)} />
       </ActForm>
+    )
+  }
+
+  return (
+    <Dialog title={`Tune ${visible(path)}/`} onClose={onClose}>
+      <Loaded of={described}>{(schema) => <Fresh path={at}>{(stored) => formOf(schema, stored)}</Fresh>}</Loaded>
     </Dialog>
   )
 }

@@ -8,7 +8,7 @@ import { session } from '../../api/session'
 import { Button, Confirm, Dialog, Empty, Loading, Name, PageHead, Problem, Table, TextArea, TextField, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
 import { Warnings } from '../../kit/report'
-import { lines, pairs } from '../identity/identity'
+import { inOneLine, pairs } from '../identity/metadata'
 
 /** The namespaces directly below the one that the reader is in. */
 export default function Namespaces() {
@@ -86,7 +86,7 @@ export default function Namespaces() {
                   </button>
                 ),
               },
-              { head: 'Metadata', cell: (n) => <span className="muted break">{lines(n.custom_metadata).replaceAll('\n', ', ')}</span> },
+              { head: 'Metadata', cell: (n) => <span className="muted break">{inOneLine(n.custom_metadata)}</span> },
               { head: 'ID', cell: (n) => <code>{n.id}</code> },
               {
                 head: 'Actions',

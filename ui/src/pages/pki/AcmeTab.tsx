@@ -4,6 +4,7 @@ import { writeIn } from '../../api/client'
 import type { PkiAcmeInfo } from '../../api/generated'
 import type { May } from '../../api/useGrants'
 import { Button, Confirm, Loading, Select, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import { Card, Loaded, Snippet } from '../../kit/parts'
 import { useCommands } from '../engines/commands'
 import { recordNames } from '../engines/records'
@@ -17,7 +18,7 @@ import { certbotCommand, type KeySpec, keyFor } from './keyCommands'
 import { settings, useRefresh } from './pki'
 
 export function AcmeTab({ mount, may }: { mount: string; may: May }) {
-  const status = useQuery({ ...acmeStatus(mount), enabled: may('config/acme', 'read') })
+  const status = useFresh({ ...acmeStatus(mount), enabled: may('config/acme', 'read') })
   const cluster = useQuery({ ...settings(mount, 'config/cluster'), enabled: may('config/cluster', 'read') })
   const roles = useQuery({ ...recordNames(mount, 'roles'), enabled: may('roles/', 'list') }).data ?? []
   const url = String(cluster.data?.path ?? '')

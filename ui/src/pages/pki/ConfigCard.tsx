@@ -1,15 +1,16 @@
-import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
+import type { Formed } from '../../api/answers'
 import { writeFields } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { reread, type Fields as Stored } from '../../api/records'
+import type { Fields as Stored } from '../../api/records'
 import { type Hints, type Schema, withHints } from '../../api/schema'
-import { Note, toast } from '../../kit'
+import { Note } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import type { Guard, Question } from '../../kit/guard'
 import { ActForm, Card, Loaded } from '../../kit/parts'
 import { current, Fields, type Values } from '../../kit/SchemaForm'
 import { Described } from '../../kit/Settings'
-import { type EditedForm, useEdits } from '../../kit/useEdits'
+import { useEdits } from '../../kit/useEdits'
 import { useCommands } from '../engines/commands'
 import { ignoredFields } from './hints'
 import { settings, useRefresh } from './pki'
@@ -28,13 +29,13 @@ interface Props {
   /** Shown above the fields. `fill` sets some of them. */
   above?: (fill: (some: Values) => void, values: Values) => ReactNode
   /** For a record that is not at a fixed path, or that a plain write would reset. */
-  custom?: { route: string; editable: boolean; display: (stored: Stored) => Stored; save: (form: EditedForm) => Promise<unknown> }
+  custom?: { route: string; editable: boolean; display: (stored: Stored) => Stored; send: (changes: Formed) => Promise<unknown> }
 }
 
 /** A card that edits one settings record of the engine. It saves only the fields that the user changed. */
 export function ConfigCard(props: Props) {
   const { mount, path, title, about, custom } = props
-  const found = useQuery({ ...settings(mount, path), select: custom?.display })
+  const found = useFresh({ ...settings(mount, path), select: custom?.display })
   const command = useCommands(mount).write(path, '…')
   return (
     <Card title={title} about={about}>
@@ -57,10 +58,13 @@ function Form({ mount, path, title, hints, first, skip = [], confirm, above, cus
   const save = async (guard: Guard) => {
     const question = confirm?.(values, stored)
     if (question) await guard.confirm(question)
-    await (custom ? custom.save(form) : writeFields(mount + path, form.changes(), (await reread(mount + path)).checked))
-    await refresh()
-    edits.reset()
-    toast(`${title} saved.`)
+    await form.save(guard, {
+      path: mount + path,
+      toFields: custom?.display,
+      send: custom?.send ?? ((changes, checked) => writeFields(mount + path, changes, checked)),
+      refresh,
+      saved: `${title} saved.`,
+    })
   }
   return (
     <ActForm action="Save" label={title} unsaved={edits.dirty} disabled={!editable || !edits.dirty} onSubmit={save}>

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { writeIn } from '../../api/client'
 import type { PkiAcmeInfo } from '../../api/generated'
@@ -43,7 +43,6 @@ export function EnableAcme(props: Props) {
 }
 
 function Form({ mount, config, storedUrl, roles, may }: Props) {
-  const client = useQueryClient()
   const refresh = useRefresh(mount)
   const { base } = useCommands(mount)
   const [url, setUrl] = useState(storedUrl || base)
@@ -59,8 +58,11 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
     })
     if (setsUrl && url.trim() !== storedUrl) await writeIn('pki', mount, 'config/cluster', { path: url.trim() })
     await allowAcmeHeaders(mount)
-    await writeIn('pki', mount, 'config/acme', { ...form.changes(), enabled: true })
-    await Promise.all([refresh(), client.invalidateQueries({ queryKey: ['tune'] })])
+    await form.save(guard, {
+      path: `${mount}config/acme`,
+      send: (changes) => writeIn('pki', mount, 'config/acme', { ...changes, enabled: true }),
+      refresh,
+    })
   }
   return (
     <ActForm action={config.enabled ? 'Complete the setup…' : 'Enable ACME…'} disabled={!url.trim()} onSubmit={enable}>

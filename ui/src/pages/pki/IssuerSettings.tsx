@@ -1,9 +1,9 @@
 import { useQuery } from '@tanstack/react-query'
+import type { Formed } from '../../api/answers'
 import type { Fields } from '../../api/records'
 import { Check } from '../../kit'
 import type { Question } from '../../kit/guard'
 import type { Values } from '../../kit/SchemaForm'
-import type { EditedForm } from '../../kit/useEdits'
 import { ConfigCard } from './ConfigCard'
 import { issuerHints } from './configHints'
 import { useSaveIssuer } from './issuerEdits'
@@ -42,7 +42,7 @@ export function IssuerSettings({ mount, issuer }: { mount: string; issuer: Issue
     usage: String(stored.usage).split(',').sort(),
     manual_chain: (stored.manual_chain as string[] | null)?.map(nameOf),
   })
-  const save = async (form: EditedForm) => saveIssuer?.(issuer.id, form.changes())
+  const send = async (changes: Formed) => saveIssuer?.(issuer.id, changes)
   return (
     <ConfigCard
       mount={mount}
@@ -54,7 +54,7 @@ export function IssuerSettings({ mount, issuer }: { mount: string; issuer: Issue
       skip={['issuer_ref', 'issuer_name', 'usage']}
       above={(fill, values) => <UsageChecks value={values.usage ?? ''} onChange={(usage) => fill({ usage })} />}
       confirm={confirmLostUsage}
-      custom={{ route: 'issuer/{issuer_ref}', editable: !!saveIssuer, display, save }}
+      custom={{ route: 'issuer/{issuer_ref}', editable: !!saveIssuer, display, send }}
     />
   )
 }

@@ -1,4 +1,5 @@
 import { TextArea, toast } from '../../kit'
+import { FileInput } from '../../kit/FileInput'
 import { SecretArea } from '../../kit/SecretArea'
 
 /** Far more than any CSR or chain needs. A larger file is the wrong one, and would freeze the field. */
@@ -23,7 +24,7 @@ export function PemInput({
   return (
     <div className="stack-s pem-input">
       <Area {...props} rows={6} code required />
-      <input type="file" aria-label="Choose a file" onChange={(e) => void (e.target.files?.[0] && load(e.target.files[0]))} />
+      <FileInput onChoose={load} />
     </div>
   )
 }

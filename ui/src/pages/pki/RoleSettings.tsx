@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
+import { useFresh } from '../../kit/Fresh'
 import { Settings } from '../../kit/Settings'
 import { pageLink, record } from '../engines/records'
 import { issuers, useRefresh } from './pki'
@@ -10,7 +11,7 @@ import { roleHints } from './roleHints'
 export function RoleSettings({ mount, name }: { mount: string; name: string }) {
   const refresh = useRefresh(mount)
   const navigate = useNavigate()
-  const found = useQuery(record(mount, 'roles', name))
+  const found = useFresh(record(mount, 'roles', name))
   const all = useQuery(issuers(mount)).data ?? []
   const [needsDomains, setNeedsDomains] = useState(true)
   const saved = async (savedName: string, isNew: boolean) => {

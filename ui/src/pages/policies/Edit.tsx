@@ -6,13 +6,15 @@ import { remove } from '../../api/client'
 import { isMissing } from '../../api/errors'
 import { foldCase } from '../../api/names'
 import { useMay } from '../../api/queries'
-import { reread } from '../../api/records'
 import { Button, Confirm, Empty, Loading, Note, PageHead, Problem, TextField, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import { useGuard } from '../../kit/guard'
 import { Trail, Unsaved } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
+import { type Target, useEditor } from '../../kit/useEdits'
 import { Builder } from './Builder'
 import { PathHints } from './PathHints'
+import { policyText, textToWrite } from './policyText'
 import './policies.css'
 import { faults, knownPaths, names, optionsOf, policy, savePolicy } from './policies'
 import type { Draft } from './preview'
@@ -27,7 +29,7 @@ const sample = '# "*" at the end matches any text, "+" matches one path segment.
 /** A policy that is there. */
 export function EditPolicy() {
   const { name = '' } = useParams({ strict: false })
-  const { data, error, refetch } = useQuery({ ...policy(name), refetchOnWindowFocus: false })
+  const { data, error, refetch } = useFresh(policy(name))
   if (data !== undefined) return <Form key={name} name={name} text={data.policy} options={optionsOf(data)} />
   if (isMissing(error))
     return (
@@ -43,16 +45,16 @@ export function CreatePolicy() {
   return <Form text={sample} />
 }
 
-function Form({ name: old, text: before, options }: { name?: string; text: string; options?: Draft['options'] }) {
+function Form({ name: old, text: stored, options }: { name?: string; text: string; options?: Draft['options'] }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const { data: known } = useQuery(knownPaths)
   const { data: have } = useQuery({ ...names, enabled: !old })
   const { data: hcl } = useQuery({ queryKey: ['hcl'], queryFn: loadHcl, staleTime: Infinity })
   const [name, setName] = useState(old ?? '')
-  const [text, setText] = useState(before)
-  const [base, setBase] = useState(before)
-  const [changed, setChanged] = useState<string>()
+  const { values, dirty, set, reset, save: saveEdits } = useEditor(policyText, { policy: stored })
+  const text = values.policy
+  const setText = (policy: string) => set({ policy })
   const [deleting, setDeleting] = useState(false)
   const view = useRef<EditorView>(undefined)
   const act = useAct()
@@ -62,23 +64,22 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
   const extensions = useMemo(() => hcl && [hcl.hcl, hcl.completePolicy(() => client.ensureQueryData(knownPaths).catch(() => [])), hcl.marks], [hcl, client])
   const exists = !old && !!have?.includes(foldCase(name.trim()))
 
-  const store = async (draft: Draft) => {
-    if (old) {
-      const { current, checked } = await reread(`sys/policies/acl/${old}`, { optional: true })
-      const now = String(current.policy ?? base)
-      if (now !== base && now !== draft.overwrite) return setChanged(now)
-      await savePolicy(old, draft.text, checked, optionsOf(current))
-    } else {
-      await guard.create({ kind: 'policy', under: 'sys/policies/acl/', name: draft.name, nested: true }, (checked) =>
-        savePolicy(draft.name, draft.text, checked),
-      )
-    }
-    setBase(draft.text)
-    setChanged(undefined)
+  const refresh = async () => {
     await client.invalidateQueries({ queryKey: ['policies'] })
     await client.invalidateQueries({ queryKey: ['capabilities'] })
-    toast(`Policy ${draft.name} saved. The policy applies to new requests immediately.`)
-    if (!old) void navigate({ to: '/policies/edit/$name', params: { name: foldCase(draft.name) }, ignoreBlocker: true })
+  }
+  const store = async (draft: Draft) => {
+    const saved = `Policy ${draft.name} saved. The policy applies to new requests immediately.`
+    if (old) {
+      const send: Target<unknown>['send'] = (changes, checked, current) => savePolicy(old, textToWrite(changes, current), checked, optionsOf(current))
+      await saveEdits(guard, { path: `sys/policies/acl/${old}`, send, refresh, saved })
+      return
+    }
+
+    await guard.create({ kind: 'policy', under: 'sys/policies/acl/', name: draft.name, nested: true }, (checked) => savePolicy(draft.name, draft.text, checked))
+    await refresh()
+    toast(saved)
+    void navigate({ to: '/policies/edit/$name', params: { name: foldCase(draft.name) }, ignoreBlocker: true })
   }
   const markErrors = async (step: () => Promise<void>) => {
     if (view.current && hcl) hcl.mark(view.current, [])
@@ -89,8 +90,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
   }
   const draft = { name: name.trim(), text, options }
   const preview = usePreview(draft.name, store, (step) => void act.run(() => markErrors(step)))
-  const save = (overwrite?: string) => act.busy || preview.save({ ...draft, overwrite })
-  const dirty = text !== base
+  const save = () => act.busy || preview.save(draft)
   const submit = (e: FormEvent) => {
     e.preventDefault()
     void save()
@@ -149,26 +149,6 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
         </div>
         <PathHints text={text} onChange={!old || maySave ? setText : undefined} />
         {(!old || maySave) && <p className="small muted">Ctrl+Space completes paths and capabilities. The Tab key moves the focus out of the editor.</p>}
-        {changed !== undefined && (
-          <Note kind="warn">
-            <p>Someone else changed this policy since you opened it.</p>
-            <p className="row">
-              <Button
-                small
-                onPress={() => {
-                  setText(changed)
-                  setBase(changed)
-                  setChanged(undefined)
-                }}
-              >
-                Discard my changes
-              </Button>
-              <Button small look="danger" onPress={() => void save(changed)}>
-                Overwrite theirs
-              </Button>
-            </p>
-          </Note>
-        )}
         {act.problem !== undefined && <Problem error={act.problem} />}
         {old && !maySave && <Note>Your token may read this policy but not change it.</Note>}
         <div className="row">
@@ -182,7 +162,7 @@ function Form({ name: old, text: before, options }: { name?: string; text: strin
               Preview effect
             </Button>
           )}
-          {dirty && old && <Button onPress={() => setText(base)}>Undo changes</Button>}
+          {dirty && old && <Button onPress={reset}>Undo changes</Button>}
         </div>
       </form>
       {old && <UsedBy policy={foldCase(old)} />}

@@ -3,10 +3,15 @@ import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { lazy, Suspense, useMemo, useState } from 'react'
 import { list, read, remove, write } from '../../api/client'
 import { isMissing } from '../../api/errors'
+import type { Checked } from '../../api/permits'
 import { useMay } from '../../api/queries'
 import { Button, Confirm, CopyButton, Empty, Icon, Loading, Name, Note, PageHead, Problem, Table, TextField, toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
+import type { Guard } from '../../kit/guard'
 import { ActForm, Card, Loaded, Trail } from '../../kit/parts'
 import { useAct } from '../../kit/useAct'
+import { useEditor } from '../../kit/useEdits'
+import { policyText, textToWrite } from './policyText'
 
 const Editor = lazy(() => import('../../kit/Editor'))
 const path = 'sys/policies/password'
@@ -62,9 +67,8 @@ export function CreatePassword() {
 
 export function EditPassword() {
   const { name = '' } = useParams({ strict: false })
-  const found = useQuery({
+  const found = useFresh({
     queryKey: ['password-policies', name],
-    refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => (await read(`${path}/${name}`, { signal })).data.policy,
   })
   if (isMissing(found.error))
@@ -76,18 +80,33 @@ export function EditPassword() {
   return <Loaded of={found}>{(text) => <Form key={name} name={name} text={text} />}</Loaded>
 }
 
-function Form({ name: old, text: before }: { name?: string; text: string }) {
+function Form({ name: old, text: stored }: { name?: string; text: string }) {
   const client = useQueryClient()
   const navigate = useNavigate()
   const { data: hcl } = useQuery({ queryKey: ['hcl'], queryFn: () => import('../../kit/hcl'), staleTime: Infinity })
   const [typed, setTyped] = useState('')
   const name = old ?? typed.trim()
-  const [text, setText] = useState(before)
-  const [base, setBase] = useState(before)
+  const { values, dirty, set, save } = useEditor(policyText, { policy: stored })
   const [deleting, setDeleting] = useState(false)
   const extensions = useMemo(() => hcl && [hcl.hcl], [hcl])
   const may = useMay(`${path}/${name || 'new'}`, 'update')
   const mayDelete = useMay(old ? `${path}/${old}` : '', 'delete')
+  const refresh = () => client.invalidateQueries({ queryKey: ['password-policies'] })
+  const submit = async (guard: Guard) => {
+    const send = (policy: string, checked: Checked) => write(`${path}/${name}`, { policy }, checked)
+    if (old)
+      return save(guard, {
+        path: `${path}/${name}`,
+        send: (changes, checked, current) => send(textToWrite(changes, current), checked),
+        refresh,
+        saved: `${name} saved.`,
+      })
+
+    await guard.create({ kind: 'password policy', under: `${path}/`, name }, (checked) => send(values.policy, checked))
+    await refresh()
+    toast(`${name} saved.`)
+    return navigate({ to: '/policies/passwords/edit/$name', params: { name }, ignoreBlocker: true })
+  }
   return (
     <div>
       <PageHead above={<Trail steps={[{ label: 'Policies', link: { to: '/policies' } }]} />} title={old ?? 'Create a password policy'}>
@@ -101,29 +120,27 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
         <ActForm
           action={old ? 'Save' : 'Create'}
           label="Password policy"
-          unsaved={text !== base || (!old && !!name)}
-          disabled={!may || !name || (!!old && text === base)}
-          onSubmit={async (guard) => {
-            await guard.save({ kind: 'password policy', under: `${path}/`, name, isNew: !old }, (checked) =>
-              write(`${path}/${name}`, { policy: text }, checked),
-            )
-            setBase(text)
-            await client.invalidateQueries({ queryKey: ['password-policies'] })
-            toast(`${name} saved.`)
-            if (!old) void navigate({ to: '/policies/passwords/edit/$name', params: { name }, ignoreBlocker: true })
-          }}
+          unsaved={dirty || (!old && !!name)}
+          disabled={!may || !name || (!!old && !dirty)}
+          onSubmit={submit}
         >
           {!old && <TextField label="Name" field="name" value={typed} onChange={setTyped} required code autoFocus />}
           {extensions ? (
             <Suspense fallback={<Loading what="Loading the editor" />}>
-              <Editor label="Text of the password policy" value={text} onChange={setText} extensions={extensions} readOnly={!may} />
+              <Editor
+                label="Text of the password policy"
+                value={values.policy}
+                onChange={(policy) => set({ policy })}
+                extensions={extensions}
+                readOnly={!may}
+              />
             </Suspense>
           ) : (
             <Loading what="Loading the editor" />
           )}
           {old && !may && <Note>Your token is allowed to read this password policy but not to change it.</Note>}
         </ActForm>
-        {old && <Sample name={old} stale={text !== base} />}
+        {old && <Sample name={old} stale={dirty} />}
       </div>
       {deleting && (
         <Confirm

@@ -5,8 +5,6 @@ export interface Draft {
   name: string
   text: string
   options?: PolicyOptions
-  /** The text that someone else saved meanwhile, if the user chose to replace it. */
-  overwrite?: string
 }
 
 /** A dry run with its draft. Confirming saves this draft, even if the editor's text changed while the request was in flight. */

@@ -3,11 +3,14 @@ import { useState } from 'react'
 import { list, read, remove, write } from '../../api/client'
 import type { SysLeaseCount, SysRateLimit } from '../../api/generated'
 import { useMay } from '../../api/queries'
-import { useRequestSchema } from '../../api/schema'
+import type { Fields as Stored } from '../../api/records'
+import { type Schema, useRequestSchema } from '../../api/schema'
 import { Button, Confirm, Dialog, Empty, Loading, Name, PageHead, Select, Table, TextField, toast } from '../../kit'
+import { Fresh, useFresh } from '../../kit/Fresh'
+import type { Guard } from '../../kit/guard'
 import { ActForm, Loaded, seconds, Tabs } from '../../kit/parts'
 import { Fields, SchemaForm } from '../../kit/SchemaForm'
-import { useEdits } from '../../kit/useEdits'
+import { type Target, useEdits } from '../../kit/useEdits'
 
 type Kind = 'rate-limit' | 'lease-count'
 type Quota = { name: string } & Partial<SysRateLimit> & Partial<SysLeaseCount>
@@ -30,10 +33,12 @@ const texts = {
 } as const
 const groups: Record<string, string> = {
   ip: 'per IP address',
-  none: 'all clients together',
+  none: 'all clients of a node together',
   entity_then_ip: 'per entity (per IP address for clients without an entity)',
   entity_then_none: 'per entity (clients without an entity are counted together)',
 }
+
+const countedByEachNode = 'Each node counts separately, so three nodes can allow three times the rate.'
 
 /** How much clients may ask for. */
 export default function Quotas() {
@@ -114,7 +119,7 @@ function List({ kind }: { kind: Kind }) {
                 ),
               },
               kind === 'rate-limit'
-                ? { head: 'Allows', cell: (q) => `${q.rate} in ${seconds(q.interval ?? 1)}` }
+                ? { head: 'Allows', cell: (q) => `${q.rate} in ${seconds(q.interval ?? 1)} on each node` }
                 : { head: 'Leases', cell: (q) => `${q.counter?.toLocaleString('en') ?? 0} of ${q.max_leases?.toLocaleString('en')}` },
               ...(kind === 'rate-limit' ? [{ head: 'Counted', cell: (q: Quota) => groups[q.group_by ?? 'ip'] ?? q.group_by }] : []),
               {
@@ -146,48 +151,48 @@ function Form({ kind, quota, onClose, onDone }: { kind: Kind; quota?: Quota; onC
   const described = useRequestSchema(`/sys/quotas/${kind}/{name}`)
   const [typed, setTyped] = useState('')
   const name = quota?.name ?? typed.trim()
-  const [groupBy, setGroupBy] = useState(quota?.group_by ?? 'ip')
   const edits = useEdits()
-  const had = (quota ?? {}) as unknown as Record<string, unknown>
-  return (
-    <Dialog title={quota ? quota.name : `Add a ${texts[kind].one}`} onClose={onClose}>
-      <Loaded of={described}>
-        {(schema) => (
-          <ActForm
-            action="Save"
-            cancel={onClose}
-            disabled={!name}
-            onSubmit={async (guard) => {
-              const form = edits.of(schema, had)
-              const grouping = kind === 'rate-limit' && groupBy !== quota?.group_by && { group_by: groupBy }
-              // A write that narrows the path resets inheritable if it omits it, although the form shows it as set.
-              const body = { ...(quota ? { inheritable: quota.inheritable, ...form.changes() } : form.all(texts[kind].fields)), ...grouping }
-              await guard.save({ kind: texts[kind].one, under: `sys/quotas/${kind}/`, name, isNew: !quota }, (checked) =>
-                write(`sys/quotas/${kind}/${name}`, body, checked),
-              )
-              await onDone()
-              toast(`${name} saved.`)
-              onClose()
-            }}
-          >
-            {!quota && <TextField label="Name" field="name" value={typed} onChange={setTyped} code autoFocus required />}
-            <Fields
-              {...edits.of(schema, had).props}
-              first={texts[kind].fields.slice(0, texts[kind].shown)}
-              rest={texts[kind].fields.slice(texts[kind].shown)}
-            />
-            {kind === 'rate-limit' && (
-              <Select
-                label="Count requests"
-                field="group_by"
-                value={groupBy}
-                onChange={setGroupBy}
-                options={Object.entries(groups).map(([value, label]) => ({ value, label }))}
-              />
-            )}
-          </ActForm>
+  const { one, fields, shown } = texts[kind]
+  const path = `sys/quotas/${kind}/${name}` as const
+
+  function formOf(schema: Schema, stored: Stored) {
+    const form = edits.of(schema, stored)
+    const { values, onChange } = form.props
+
+    async function submit(guard: Guard) {
+      if (quota) {
+        // A write that narrows the path resets inheritable if it omits it, although the form shows it as set.
+        const send: Target<unknown>['send'] = (changes, checked, now) => write(path, { inheritable: Boolean(now.inheritable), ...changes }, checked)
+        await form.save(guard, { path, send, refresh: onDone, saved: `${name} saved.` })
+      } else {
+        await guard.create({ kind: one, under: `sys/quotas/${kind}/`, name }, (checked) => write(path, form.all([...fields, 'group_by']), checked))
+        await onDone()
+        toast(`${name} saved.`)
+      }
+      onClose()
+    }
+
+    return (
+      <ActForm action="Save" cancel={onClose} disabled={!name} onSubmit={submit}>
+        {!quota && <TextField label="Name" field="name" value={typed} onChange={setTyped} code autoFocus required />}
+        <Fields {...form.props} first={fields.slice(0, shown)} rest={fields.slice(shown)} />
+        {kind === 'rate-limit' && (
+          <Select
+            label="Count requests"
+            field="group_by"
+            hint={countedByEachNode}
+            value={values.group_by || 'ip'}
+            onChange={(group_by) => onChange({ ...values, group_by })}
+            options={Object.entries(groups).map(([value, label]) => ({ value, label }))}
+          />
         )}
-      </Loaded>
+      </ActForm>
+    )
+  }
+
+  return (
+    <Dialog title={quota ? quota.name : `Add a ${one}`} onClose={onClose}>
+      <Loaded of={described}>{(schema) => (quota ? <Fresh path={path}>{(stored) => formOf(schema, stored)}</Fresh> : formOf(schema, {}))}</Loaded>
     </Dialog>
   )
 }
@@ -197,9 +202,8 @@ const settings = ['rate_limit_exempt_paths', 'enable_rate_limit_response_headers
 function Config() {
   const client = useQueryClient()
   const { data: schema } = useRequestSchema('/sys/quotas/config')
-  const found = useQuery({
+  const found = useFresh({
     queryKey: ['quotas', 'config'],
-    refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => (await read('sys/quotas/config', { signal })).data as unknown as Record<string, unknown>,
   })
   const edits = useEdits()
@@ -216,12 +220,14 @@ function Config() {
               label="Settings"
               unsaved={edits.dirty}
               disabled={!may || !edits.dirty}
-              onSubmit={async () => {
-                await write('sys/quotas/config', edits.of(schema, now).changes())
-                await client.invalidateQueries({ queryKey: ['quotas', 'config'] })
-                edits.reset()
-                toast('Saved.')
-              }}
+              onSubmit={(guard) =>
+                edits.of(schema, now).save(guard, {
+                  path: 'sys/quotas/config',
+                  send: (changes) => write('sys/quotas/config', changes),
+                  refresh: () => client.invalidateQueries({ queryKey: ['quotas', 'config'] }),
+                  saved: 'Saved.',
+                })
+              }
             >
               <SchemaForm {...edits.of(schema, now).props} only={settings} />
             </ActForm>

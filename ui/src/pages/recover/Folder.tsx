@@ -1,3 +1,4 @@
+import { visible } from '../../kit/visible'
 import '../secrets/secrets.css'
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react'
@@ -35,7 +36,11 @@ function Names({ outcome, onDone, ...place }: Place & { outcome: ReactNode; onDo
   const found = useQuery({ ...namesIn(snapshot.snapshot_id, source, path), enabled: may })
   return (
     <>
-      <PageHead above={<Above mount={source.mount} path={path} />} title={`${path ? `${path.split('/').at(-2)}/` : source.mount} in the snapshot`} />
+      <PageHead
+        above={<Above mount={source.mount} path={path} />}
+        kind="sentence"
+        title={`${visible(path ? `${path.split('/').at(-2)}/` : source.mount)} in the snapshot`}
+      />
       <div className="stack">
         {(granted && !may) || isForbidden(found.error) ? (
           <>

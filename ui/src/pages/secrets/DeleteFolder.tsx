@@ -139,6 +139,7 @@ const Summary = memo(function Summary({ deletion, count }: { deletion: FolderDel
         </>
       )}
       {cannotUndelete && <Note kind="warn">Your token is not allowed to undelete. An administrator would have to do that.</Note>}
+      {!permanent && !!granted && !cannotUndelete && <p>You can undo this on the folder’s page until you reload, and later on each secret’s Versions tab.</p>}
       {kept(`Kept, because your token is not allowed to delete ${count.denied.length === 1 ? 'it' : 'them'}:`, count.denied)}
       {kept('Kept and not counted, because listing failed:', count.unlisted)}
       {paths.length > 0 && <DeletionImpact kv={kv} secrets={paths} />}
@@ -147,8 +148,7 @@ const Summary = memo(function Summary({ deletion, count }: { deletion: FolderDel
 })
 
 function describeEffect({ kv, permanent }: FolderDeletion, secrets: string) {
-  if (!permanent)
-    return `This deletes the current version of ${secrets}. The names stay in the list. The deletion can be undone on this page until you reload, and later on each secret’s Versions tab.`
+  if (!permanent) return `This deletes the current version of ${secrets}. The names stay in the list.`
   return `This deletes ${secrets}${kv.v2 ? ' with all versions and metadata' : ''}. It cannot be undone.`
 }
 

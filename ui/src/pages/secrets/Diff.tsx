@@ -1,11 +1,12 @@
 import { Name } from '../../kit'
+import { MarkedValue } from '../../kit/PaddedValue'
 import { asText, type Data } from './kv'
 import { changes } from './merge'
 
 /** Two states of a secret side by side, by key: only what differs. Values are masked unless `reveal`. */
 export function Diff({ from, to, fromName, toName, reveal }: { from: Data; to: Data; fromName: string; toName: string; reveal: boolean }) {
   const rows = changes(from, to)
-  const show = (v: unknown) => (reveal ? asText(v) || '(empty)' : '••••••••')
+  const show = (v: unknown) => (reveal ? <MarkedValue>{asText(v) || '(empty)'}</MarkedValue> : '••••••••')
   if (rows.length === 0) return <p className="muted">No differences.</p>
   return (
     <div className="diff-wrap" tabIndex={0} role="region" aria-label="Differences">

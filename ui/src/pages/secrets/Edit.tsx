@@ -1,16 +1,19 @@
-import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { isForbidden, isMissing } from '../../api/errors'
 import { stringify } from '../../api/json'
 import { trimTyped } from '../../api/names'
 import { Button, Loading, Note, PageHead, Problem, TextField } from '../../kit'
+import { confirmPadding } from '../../kit/confirmPadding'
+import { useFresh } from '../../kit/Fresh'
+import { useGuard } from '../../kit/guard'
 import { Unsaved } from '../../kit/parts'
 import { Conflict } from './Conflict'
 import { Crumbs } from './Crumbs'
 import { type Draft, dataOf, draftOf } from './draft'
 import { Form } from './Form'
 import { asFolder, badPathHint, isBadPath, type Kv, same, secret as secretOf, useAddress } from './kv'
+import { changes } from './merge'
 import { OtherEngine } from './OtherEngine'
 import { Review, Taken } from './Review'
 import { type Seen, useSaving } from './saving'
@@ -36,7 +39,7 @@ export function CreateSecret() {
 
 function Existing({ kv, path }: { kv: Kv; path: string }) {
   // Read once: what changes on the server meanwhile is found when saving, and must not replace what is typed here.
-  const { data, error, refetch } = useQuery({ ...secretOf(kv, path), refetchOnWindowFocus: false, staleTime: Infinity })
+  const { data, error, refetch } = useFresh({ ...secretOf(kv, path), refetchOnWindowFocus: false, refetchOnReconnect: false })
 
   // A refetch clears the error of a missing or unreadable secret, which would unmount the form.
   const [start, setStart] = useState<Seen>()
@@ -66,6 +69,18 @@ function Writer({ kv, path: fixed, folder = '', start }: { kv: Kv; path?: string
   useEffect(() => {
     if (saved) void navigate({ to: '/secrets/$mount/show/$', params: { mount: kv.mount, _splat: path }, replace: true })
   }, [saved, navigate, kv.mount, path])
+  const [guard, dialog] = useGuard()
+  const isReady = !!data && !!path && !bad && !path.endsWith('/') && !(same(data, start.data) && version > 0)
+  const submit = () => {
+    if (!isReady) return
+
+    saving.forget()
+    const changed = changes(start.data, data).map(({ key, to }): [string, unknown] => [key, to])
+    confirmPadding(guard, changed).then(
+      () => setReview(true),
+      () => {}, // cancelled
+    )
+  }
   const last = path.split('/').at(-1)
   return (
     <div>
@@ -92,17 +107,10 @@ function Writer({ kv, path: fixed, folder = '', start }: { kv: Kv; path?: string
             autoFocus
           />
         )}
-        <Form draft={draft} onChange={setDraft} />
+        <Form draft={draft} onChange={setDraft} onSubmit={submit} />
         {saving.problem !== undefined && !review && <Problem error={saving.problem} />}
         <div className="save-bar">
-          <Button
-            look="primary"
-            isDisabled={!data || !path || bad || path.endsWith('/') || (same(data, start.data) && version > 0)}
-            onPress={() => {
-              saving.forget()
-              setReview(true)
-            }}
-          >
+          <Button look="primary" isDisabled={!isReady} onPress={submit}>
             Review and save
           </Button>
           <Button onPress={() => history.back()}>Cancel</Button>
@@ -140,6 +148,7 @@ function Writer({ kv, path: fixed, folder = '', start }: { kv: Kv; path?: string
         />
       )}
       {saving.taken && <Taken kv={kv} path={path} onClose={saving.chooseAnother} />}
+      {dialog}
       {saving.dialog}
       <Unsaved when={dirty} />
     </div>

@@ -6,12 +6,13 @@ import { foldForSearch } from '../../api/names'
 import { type Mount, mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, Name, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
 import { Warnings } from '../../kit/report'
+import { visible } from '../../kit/visible'
 import { useMayListStale } from '../stale/stale'
 import { EnableFirstEngine, useOffersFirstEngine } from './FirstEngine'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
-const MoveMount = lazy(() => import('./MoveMount'))
+const MoveMount = lazy(() => import('../mounts/MoveMount'))
 
 // These belong to the server; they have pages of their own or none.
 const own = new Set(['system', 'identity'])
@@ -133,7 +134,7 @@ export default function Engines() {
       )}
       {ask?.what === 'disable' && (
         <Confirm
-          title={`Disable ${ask.path}/?`}
+          title={`Disable ${visible(ask.path)}/?`}
           action="Disable"
           typed={ask.path}
           onClose={() => setAsk(undefined)}
@@ -141,7 +142,7 @@ export default function Engines() {
             remove(`sys/mounts/${ask.path}`, confirmed)
               .then((response) => setWarnings(response?.warnings ?? null))
               .then(changed)
-              .then(() => toast(`${ask.path}/ disabled.`))
+              .then(() => toast(`${visible(ask.path)}/ disabled.`))
           }
         >
           All of the engine’s data is deleted: secrets, keys, roles and configuration. The engine’s leases are revoked, including leases for database

@@ -1,5 +1,7 @@
 import { lazy, Suspense, type SyntheticEvent, useState } from 'react'
 import { Button, Loading, Note, Segments } from '../../kit'
+import { PaddingNote } from '../../kit/PaddedValue'
+import { valueInput } from '../../kit/valueInput'
 import type { Data } from './data'
 import { type Draft, dataOf, draftOf, newRow, type Row, withPasted } from './draft'
 import { Generate } from './Generate'
@@ -9,7 +11,7 @@ import { looksLikeFile, read } from './paste'
 const Editor = lazy(() => import('../../kit/Editor'))
 
 /** Edits a secret's keys and values, as rows or as JSON. */
-export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draft) => void }) {
+export function Form({ draft, onChange, onSubmit }: { draft: Draft; onChange: (draft: Draft) => void; onSubmit: () => void }) {
   const [shown, show] = useState(false)
   const { data, problem } = dataOf(draft)
   const [stuck, setStuck] = useState('')
@@ -88,18 +90,22 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
                 onPaste={(e) => split(e, r.id, e.clipboardData.getData('text'))}
                 onDrop={(e) => split(e, r.id, e.dataTransfer.getData('text'))}
               />
-              <textarea
-                className="input code"
-                aria-label={`Value ${i + 1}${r.json ? ', as JSON' : ''}`}
-                placeholder={r.json ? 'JSON' : 'value'}
-                rows={1}
-                value={r.value}
-                autoComplete="off"
-                spellCheck={false}
-                onChange={(e) => change(r.id, { value: e.target.value })}
-              />
+              <div>
+                <textarea
+                  {...valueInput((value) => change(r.id, { value }), onSubmit)}
+                  className="input code"
+                  aria-label={`Value ${i + 1}${r.encoding === 'json' ? ', as JSON' : ''}`}
+                  placeholder={r.encoding === 'json' ? 'JSON' : 'value'}
+                  rows={1}
+                  value={r.value}
+                  autoComplete="off"
+                  spellCheck={false}
+                  onChange={(e) => change(r.id, { value: e.target.value })}
+                />
+                {r.encoding !== 'json' && <PaddingNote value={r.value} onChange={(value) => change(r.id, { value })} />}
+              </div>
               <div className="row">
-                {!r.json && <Generate label={`Generate a value for ${r.key || `row ${i + 1}`}`} onMake={(value) => change(r.id, { value })} />}
+                {r.encoding !== 'json' && <Generate label={`Generate a value for ${r.key || `row ${i + 1}`}`} onMake={(value) => change(r.id, { value })} />}
                 <Button
                   look="quiet"
                   icon="trash"

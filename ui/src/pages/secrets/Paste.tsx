@@ -1,5 +1,6 @@
 import { type DragEvent, useState } from 'react'
 import { Button, Dialog, Note, Select, TextArea } from '../../kit'
+import { FileInput } from '../../kit/FileInput'
 import type { Data } from './data'
 import type { Dialect } from './dotenv-dialects'
 import { decode, read } from './paste'
@@ -43,7 +44,7 @@ export function Paste({ onTake, onClose }: { onTake: (data: Data) => void; onClo
           problem={problem || found.problem}
           code
         />
-        <input type="file" aria-label="Choose a file" onChange={(e) => void load(e.target.files?.[0])} />
+        <FileInput onChoose={load} />
       </section>
       <Select
         label="The .env file is written for"

@@ -73,10 +73,8 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
   const [found, setFound] = useResult<object>(at)
   const answer = issued ?? found
   const ready = asked.every((name) => names[name]?.trim())
-  const load = async () => {
-    setLoaded({ at, record: (await readFields(at)).data })
-    edits.reset()
-  }
+  const reload = async () => setLoaded({ at, record: (await readFields(at)).data })
+  const load = () => reload().then(edits.reset)
   return (
     <Loaded of={schema}>
       {(takes) => {
@@ -84,9 +82,7 @@ function Request({ mount, type, of: { act, path }, stores }: { mount: string; ty
         const fields = current(takes).filter((f) => !asked.includes(f))
         const write = async (guard: Guard) => {
           if (loaded?.at !== at) return sendWrite(guard, target, form.all(fields))
-          const response = await sendReplace(guard, target, form)
-          await loading.run(load)
-          return response
+          return sendReplace(guard, target, form, () => loading.run(reload))
         }
         const send = async (guard: Guard) => {
           if (!(await mayDiscard())) return

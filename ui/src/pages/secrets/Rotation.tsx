@@ -1,15 +1,15 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { writeIn } from '../../api/client'
 import { useMay } from '../../api/queries'
-import { reread } from '../../api/records'
-import { Button, TextField, toast } from '../../kit'
+import { Button, TextField } from '../../kit'
 import { duration, seconds } from '../../kit/durations'
-import { differing } from '../../kit/fields'
+import { Fresh } from '../../kit/Fresh'
+import type { Guard } from '../../kit/guard'
 import { ActForm, Card, Facts } from '../../kit/parts'
+import { type Shape, useEditor } from '../../kit/useEdits'
 import { When, withTimes } from '../../kit/When'
 import { FieldError } from '../../kit/wrong'
 import { at, type Kv, type Metadata } from './kv'
+import { useMetadataTarget } from './useMetadataTarget'
 
 interface Props {
   kv: Kv
@@ -20,8 +20,9 @@ interface Props {
 const withoutMidnight = (time: string) => time.replace('T00:00:00Z', '')
 
 /** The settings as people type them: 90d for 2160h0m0s, and a date for midnight in UTC. */
-function rotationSettings({ rotate_after = '', expires_at = '' }: Metadata) {
-  return { rotate_after: duration(rotate_after), expires_at: withoutMidnight(expires_at) }
+const shape: Shape<Metadata, Record<'rotate_after' | 'expires_at', string>> = {
+  values: ({ rotate_after = '', expires_at = '' }) => ({ rotate_after: duration(rotate_after), expires_at: withoutMidnight(expires_at) }),
+  body: ({ rotate_after, expires_at }) => ({ rotate_after: rotate_after?.trim(), expires_at: expires_at?.trim() }),
 }
 
 /** When a secret was last read, and when it is due. */
@@ -47,7 +48,7 @@ export function Rotation({ kv, path, meta }: Props) {
       }
     >
       {editing ? (
-        <RotationForm kv={kv} path={path} meta={meta} onDone={() => setEditing(false)} />
+        <Fresh<Metadata> path={at.metadata(kv, path)}>{(stored) => <RotationForm kv={kv} path={path} meta={stored} onDone={() => setEditing(false)} />}</Fresh>
       ) : (
         <Facts
           of={[
@@ -62,25 +63,17 @@ export function Rotation({ kv, path, meta }: Props) {
 }
 
 function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }) {
-  const client = useQueryClient()
-  const [before] = useState(rotationSettings(meta))
-  const [values, setValues] = useState(before)
-  const changes = differing(values, before)
-  const dirty = Object.keys(changes).length > 0
-  const bind = (name: keyof typeof values) => ({ value: values[name], onChange: (value: string) => setValues({ ...values, [name]: value.trim() }) })
-  const save = async () => {
-    if (/^[1-9]\d*$/.test(values.rotate_after)) throw new FieldError('rotate_after', 'Add a unit to "Rotate after", as in 90d.')
-    const { checked } = await reread(at.metadata(kv, path))
-    await writeIn('kv-v2', kv.mount, `metadata/${path}`, changes, checked)
-    await client.invalidateQueries({ queryKey: ['kv', kv.mount, 'metadata'] })
-    toast('Metadata saved.')
+  const { values, dirty, bind, save } = useEditor(shape, meta)
+  const target = useMetadataTarget(kv, path)
+  const submit = async (guard: Guard) => {
+    if (/^[1-9]\d*$/.test(values.rotate_after.trim())) throw new FieldError('rotate_after', 'Add a unit to "Rotate after", as in 90d.')
+    await save(guard, target)
     onDone()
   }
   return (
-    <ActForm action="Save" label="Due dates" onSubmit={save} cancel={onDone} disabled={!dirty} unsaved={dirty}>
+    <ActForm action="Save" label="Due dates" onSubmit={submit} cancel={onDone} disabled={!dirty} unsaved={dirty}>
       <TextField
         label="Rotate after"
-        field="rotate_after"
         hint="The secret is due for rotation when its current version reaches this age, such as 90d."
         {...bind('rotate_after')}
         code
@@ -88,7 +81,6 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
       />
       <TextField
         label="Expires at"
-        field="expires_at"
         hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time. The secret is reported a week earlier. A new version does not move the date."
         {...bind('expires_at')}
         code

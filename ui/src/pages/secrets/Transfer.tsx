@@ -23,7 +23,7 @@ export function Transfer({ kv, path, onClose }: { kv: Kv; path: string; onClose:
     if (what === 'copy') await copySecret(kv, path, target)
     else await moveSecret(kv, path, target, await guard.confirm(moveQuestion(path, target, { kv, secrets: [path] })))
     await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-    toast(`${visible(path)} ${what === 'copy' ? 'copied' : 'moved'} to ${target}.`)
+    toast(`${visible(path)} ${what === 'copy' ? 'copied' : 'moved'} to ${visible(target)}.`)
     onClose()
     void navigate({ to: '/secrets/$mount/show/$', params: { mount: kv.mount, _splat: target } })
   }

@@ -6,13 +6,14 @@ import { useMay } from '../../api/queries'
 import { Button, counted, Dialog, Problem, Segments, TextField, toast } from '../../kit'
 import { useGuard } from '../../kit/guard'
 import { useAct } from '../../kit/useAct'
+import { visible } from '../../kit/visible'
 import { type Transferred, transferFolder } from './folder'
 import { asFolder, at, badPathHint, isBadPath, type Kv } from './kv'
 import { moveQuestion } from './moveQuestion'
 import { namePaths } from './PathList'
 
 function describe({ count, existing, skipped }: Transferred, verb: string, destination: string) {
-  const sentences = [`${counted(count, 'secret')} ${verb} to ${destination}.`]
+  const sentences = [`${counted(count, 'secret')} ${verb} to ${visible(destination)}.`]
   if (existing > 0) sentences.push(`${counted(existing, 'secret was', 'secrets were')} already there.`)
   if (skipped.length > 0) sentences.push(`Skipped ${counted(skipped.length, 'deleted secret')}: ${namePaths(skipped)}.`)
   return sentences.join(' ')

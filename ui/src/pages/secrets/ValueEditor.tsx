@@ -1,8 +1,14 @@
 import { type KeyboardEvent, type SyntheticEvent, useEffect, useId, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
 import { Button, Name, Problem, TextField, toast } from '../../kit'
+import { confirmPadding } from '../../kit/confirmPadding'
+import { useGuard } from '../../kit/guard'
 import { discreet } from '../../kit/inputs'
+import { PaddingNote } from '../../kit/PaddedValue'
 import { Unsaved } from '../../kit/parts'
+import { Cancelled } from '../../kit/useAct'
+import { isOneLine, valueInput } from '../../kit/valueInput'
+import { visible } from '../../kit/visible'
 import { Conflict } from './Conflict'
 import { sameAt } from './data'
 import { Generate } from './Generate'
@@ -40,6 +46,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
   const [problem, setProblem] = useState<unknown>()
   const [conflict, setConflict] = useState<Seen>()
   const { base, apply } = useUpdate(kv, path, start)
+  const [guard, dialog] = useGuard()
   const wasSubmitted = useRef(false)
   const keyField = useRef<HTMLInputElement>(null)
   const field = useRef<HTMLTextAreaElement>(null)
@@ -88,7 +95,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
 
     try {
       await apply(change)
-      toast(`${path} saved.`)
+      toast(`${visible(path)} saved.`)
       onClose()
     } catch (error) {
       if (!(error instanceof SecretChanged) || !error.current.data) throw error
@@ -102,7 +109,8 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
     }
   }
 
-  const submit = () => {
+  const submit = async () => {
+    if (busy) return
     if (keepsOld) return onClose()
 
     const reason = isNew && newKeyProblem(start, key)
@@ -111,27 +119,25 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
 
     // After a lost response, the original value may no longer be stored.
     if (!wasSubmitted.current && same(update.to, start)) return onClose()
-    wasSubmitted.current = true
 
-    save(update).catch((error) => {
-      setProblem(error)
-      field.current?.focus()
-    })
+    try {
+      await confirmPadding(guard, [[key, value]])
+      wasSubmitted.current = true
+      await save(update)
+    } catch (error) {
+      if (!(error instanceof Cancelled)) setProblem(error)
+      requestAnimationFrame(() => field.current?.focus()) // an open dialog keeps the focus
+    }
   }
 
   const onKeyDown = (e: KeyboardEvent) => {
     const isInMenu = !e.currentTarget.contains(e.target as Node)
     if (busy || isInMenu || e.nativeEvent.isComposing) return
     if (e.key === 'Escape') return onClose()
-    if (e.key !== 'Enter' || e.shiftKey) return
+    if (e.key !== 'Enter' || e.target !== keyField.current) return
 
-    if (e.target === keyField.current) {
-      e.preventDefault()
-      field.current?.focus()
-    } else if (e.target === field.current) {
-      e.preventDefault()
-      submit()
-    }
+    e.preventDefault()
+    field.current?.focus()
   }
 
   // Key names are not secret, so a file must not end up in one.
@@ -172,6 +178,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
         <div className="field" onKeyDownCapture={onKeyDown}>
           <textarea
             {...discreet}
+            {...valueInput(changeText, submit)}
             ref={field}
             className="input code"
             aria-label={`Value of ${name ?? 'the new key'}`}
@@ -184,6 +191,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
             enterKeyHint="done"
             onChange={(e) => changeText(e.target.value)}
           />
+          {encoding !== 'json' && <PaddingNote value={text} onChange={fill} />}
           {invalid && (
             <p className="problem" role="alert">
               {invalid}
@@ -210,7 +218,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
           <p className="hint" id={hintId}>
             {encoding === 'json' && 'This value is JSON. '}
             {hidesOld && 'An empty field keeps the current value. '}
-            Enter saves. Shift+Enter adds a line.
+            {isOneLine(text) && 'Enter saves. Shift+Enter adds a line.'}
           </p>
         </div>
         {problem !== undefined && <Problem error={problem} />}
@@ -225,6 +233,7 @@ export function ValueEditor({ kv, path, name, start, isShown = false, onClose }:
             onClose={() => setConflict(undefined)}
           />
         )}
+        {dialog}
         <Unsaved when={isEdited || key !== (name ?? '')} />
       </dd>
     </>

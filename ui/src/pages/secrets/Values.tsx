@@ -1,6 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import { stringify } from '../../api/json'
 import { Button, CopyButton, Menu, type MenuEntry, Name, Segments } from '../../kit'
+import { MarkedValue } from '../../kit/PaddedValue'
 import { Download } from './Download'
 import { asText, type Data, sortedKeys } from './data'
 
@@ -126,7 +127,7 @@ function Row({ name, text, shown, isLocked, onToggle, onEdit, more }: RowProps) 
       </dt>
       <dd>
         {shown ? (
-          <pre className="value">{text || <span className="muted">empty</span>}</pre>
+          <pre className="value">{text ? <MarkedValue>{text}</MarkedValue> : <span className="muted">empty</span>}</pre>
         ) : (
           <span className="dots" role="img" aria-label="hidden">
             ••••••••••••

@@ -1,13 +1,13 @@
 import { parse, stringify } from '../../api/json'
-import { asText, type Data } from './data'
+import type { Data } from './data'
 import { assignmentAdvice } from './newKey'
+import { decodeValue, type Encoding, encodeValue } from './valueText'
 
-/** json: the value is a number, a list or the like, written as JSON. */
 export interface Row {
   id: number
   key: string
   value: string
-  json?: boolean
+  encoding?: Encoding
   /** The key that the row was loaded with. It stays valid even if the form would refuse it as a new key. */
   loadedKey?: string
 }
@@ -20,7 +20,11 @@ export interface Draft {
 
 let ids = 0
 export const newRow = (key = '', value = ''): Row => ({ id: ++ids, key, value })
-const toRows = (data: Data) => Object.entries(data).map(([k, v]) => ({ ...newRow(k, asText(v)), json: typeof v !== 'string', loadedKey: k }))
+const toRows = (data: Data) =>
+  Object.entries(data).map(([key, value]): Row => {
+    const { text, encoding } = encodeValue(value)
+    return { ...newRow(key, text), encoding, loadedKey: key }
+  })
 
 export function draftOf(data: Data): Draft {
   return { mode: 'rows', rows: [...toRows(data), ...(Object.keys(data).length ? [] : [newRow()])], json: stringify(data, 2) }
@@ -56,19 +60,9 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   if (line >= 0) return { problem: `Key ${line + 1} contains “=” and has no value. ${assignmentAdvice}` }
   const twice = used.find((r, i) => used.findIndex((o) => o.key === r.key) !== i)
   if (twice) return { problem: `The key “${twice.key}” exists twice.` }
-  try {
-    return { data: Object.fromEntries(used.map((r) => [r.key, r.json ? parse(r.value) : r.value])) }
-  } catch {
-    const wrong = used.find((r) => r.json && !isJSON(r.value))
-    return { problem: `The value of “${wrong?.key}” must be JSON, such as 12, true or ["a"]. To store text instead, remove the key and add it again.` }
-  }
-}
 
-function isJSON(text: string) {
-  try {
-    parse(text)
-  } catch {
-    return false
-  }
-  return true
+  const entries = used.map((r) => [r.key, decodeValue(r.value, r.encoding ?? 'plain')] as const)
+  const wrong = entries.find(([, value]) => value === undefined)
+  if (wrong) return { problem: `The value of “${wrong[0]}” must be JSON, such as 12, true or ["a"]. To store text instead, remove the key and add it again.` }
+  return { data: Object.fromEntries(entries) }
 }

@@ -6,6 +6,7 @@ import { NameTaken } from '../../api/records'
 import { toast } from '../../kit'
 import { type Guard, useGuard } from '../../kit/guard'
 import { Cancelled } from '../../kit/useAct'
+import { visible } from '../../kit/visible'
 import { at, changeSecret, type Data, type Kv, readCurrent, readSecret, same, writeSecret } from './kv'
 
 /** A state of a secret. version is 0 where there is none yet, and -1 where it may not be read. */
@@ -42,7 +43,7 @@ export function useSaving(kv: Kv, path: string, isNew: boolean, start: Seen) {
     else if (kv.v2 && seen.version < 0 && mayUpdate) await writeUnseen(kv, path, data, guard)
     else await writeSecret(kv, path, data, Math.max(seen.version, 0))
     await client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-    toast(`${path} saved.`)
+    toast(`${visible(path)} saved.`)
     setSaved(true)
   }
   const save = async (data: Data) => {

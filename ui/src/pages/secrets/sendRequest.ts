@@ -1,7 +1,8 @@
 import type { Formed } from '../../api/answers'
 import { perform, remove, writeFields } from '../../api/client'
 import { isDestructive } from '../../api/permits'
-import { find, NameTaken, reread } from '../../api/records'
+import { find, NameTaken } from '../../api/records'
+import { replacement } from '../../kit/fields'
 import type { Guard } from '../../kit/guard'
 import type { EditedForm } from '../../kit/useEdits'
 
@@ -54,10 +55,10 @@ function confirm(guard: Guard, action: string, target: Target) {
 export const sendDelete = async (guard: Guard, target: Target) => remove(target.mount + target.path, await confirm(guard, 'Delete', target))
 
 /** Replaces the record that the user has loaded into the form. */
-export async function sendReplace(guard: Guard, target: Target, form: EditedForm) {
+export async function sendReplace(guard: Guard, target: Target, form: EditedForm, refresh: () => Promise<unknown>) {
   const at = target.mount + target.path
   const confirmed = await confirm(guard, 'Replace', target)
-  return writeFields(at, form.replacing((await reread(at)).current), confirmed)
+  return form.save(guard, { path: at, send: (changes, _, current) => writeFields(at, replacement(form.props.schema, current, changes), confirmed), refresh })
 }
 
 /** Sends any other write. It never replaces a record. */

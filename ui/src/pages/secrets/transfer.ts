@@ -16,6 +16,8 @@ export async function copySecret(kv: Kv, from: string, to: string) {
     return
   }
   if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete a version first.`)
+  if (!versions.includes(about.current_version))
+    throw new Error(`The current version of ${from} is deleted, so its copy would have an older value. Undelete it or save a new version first.`)
 
   // delete_version_after applies only to later writes. It is set after the permanent versions, so that their copies do not expire.
   const wanted = carried(about)

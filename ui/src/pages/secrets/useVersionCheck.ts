@@ -3,9 +3,13 @@ import { readIn } from '../../api/client'
 import { type Kv, type Metadata, readSecret, type Secret } from './kv'
 
 /** Identifies a version. Its number is not enough, because a recreated secret reuses it. */
-export type VersionId = Pick<Secret, 'version' | 'created'>
+export type VersionId = Pick<Secret, 'version' | 'created' | 'destroyed'>
 
-export const versionIn = (meta: Metadata, version = meta.current_version): VersionId => ({ version, created: meta.versions[version]?.created_time })
+export const versionIn = (meta: Metadata, version = meta.current_version): VersionId => ({
+  version,
+  created: meta.versions[version]?.created_time,
+  destroyed: meta.versions[version]?.destroyed,
+})
 
 /** Returns a check that throws unless the version that the user chose is still stored. */
 export function useVersionCheck(kv: Kv, path: string, { mayReadMetadata }: { mayReadMetadata: boolean }) {
@@ -21,9 +25,10 @@ export function useVersionCheck(kv: Kv, path: string, { mayReadMetadata }: { may
 
   return async (chosen: VersionId, { mustBeCurrent = false } = {}) => {
     const stored = await readVersion(mustBeCurrent ? undefined : chosen.version)
-    if (stored.version === chosen.version && stored.created === chosen.created) return
+    const wasDestroyed = stored.destroyed && !chosen.destroyed
+    if (stored.version === chosen.version && stored.created === chosen.created && !wasDestroyed) return
 
     void client.invalidateQueries({ queryKey: ['kv', kv.mount] })
-    throw new Error(`Version ${chosen.version} was removed or replaced. Nothing was changed.`)
+    throw new Error(`Version ${chosen.version} was ${wasDestroyed ? 'destroyed' : 'removed or replaced'}. Nothing was changed.`)
   }
 }

@@ -1,13 +1,18 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
-import { type ReactNode, useState } from 'react'
+import { type ReactNode, useRef, useState } from 'react'
+import type { Formed } from '../../api/answers'
 import { type Envelope, read, write } from '../../api/client'
+import type { Checked } from '../../api/permits'
 import { allows, capabilities } from '../../api/queries'
-import { Note, PageHead, toast } from '../../kit'
+import { Note, PageHead } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
+import type { Guard } from '../../kit/guard'
 import { ActForm, Loaded, Trail } from '../../kit/parts'
+import { type Shape, useEditor } from '../../kit/useEdits'
 import { FieldError } from '../../kit/wrong'
 import { BucketFields } from './BucketFields'
-import { bodyOf, type Draft, draftOf } from './draft'
+import { type Draft, draftOf, parameters } from './draft'
 import { KeepOutside } from './KeepOutside'
 import { auto, inBucket, type Plan } from './plans'
 import { confirmIfShared } from './sharedPrefix'
@@ -47,10 +52,9 @@ function MayWrite({ path, children }: { path: string; children: ReactNode }) {
 }
 
 function Stored({ name }: { name: string }) {
-  const found = useQuery({
+  const found = useFresh({
     queryKey: ['snapshots', 'plan', name],
     queryFn: async ({ signal }) => (await read(`${auto}/config/${name}`, { signal })).data,
-    gcTime: 0,
   })
   return (
     <Loaded of={found}>
@@ -70,35 +74,44 @@ function Stored({ name }: { name: string }) {
 function Form({ name = '', plan }: { name?: string; plan?: Plan }) {
   const client = useQueryClient()
   const navigate = useNavigate()
-  const [edits, setEdits] = useState<Partial<Draft>>({})
   const [saved, setSaved] = useState<{ name: string; warnings: string[] }>()
-  const stored = draftOf(name, plan)
-  const draft = { ...stored, ...edits }
+  const isMoved = useRef(false) // by any save, because one that fails may still have arrived
+  const shape: Shape<Plan | undefined, Draft> = {
+    values: (stored) => draftOf(name, stored),
+    body: (values) => parameters({ ...draftOf(name, plan), ...values }),
+  }
+  const { values: draft, dirty, set, save } = useEditor(shape, plan)
   if (saved) return <KeepOutside {...saved} />
+
+  async function submit(guard: Guard) {
+    const called = plan ? name : draft.name.trim()
+    const path = `${auto}/config/${called}` as const
+    const refresh = () => client.invalidateQueries({ queryKey: ['snapshots'] })
+
+    async function send(body: Formed | ReturnType<typeof parameters>, checked: Checked) {
+      isMoved.current ||= Object.keys(body).some((field) => field.startsWith('aws_') || field === 'path_prefix')
+      const response = await confirmIfShared(guard, (consent) => write(path, { ...body, ...consent }, checked))
+      return { warnings: (response as Envelope<null> | null)?.warnings ?? [] } // a response with warnings has no data
+    }
+
+    async function create() {
+      const body = parameters(draft)
+      if (!called) throw new FieldError('name', 'Enter a name.')
+
+      const result = await guard.create({ kind: 'schedule', under: `${auto}/config/`, name: called }, (checked) => send(body, checked))
+      void refresh()
+      return result
+    }
+
+    const result = plan ? await save(guard, { path, send, refresh, saved: 'Saved.' }) : await create()
+    if (!result) return
+    if (isMoved.current || result.warnings.length > 0) return setSaved({ name: called, warnings: result.warnings })
+    await navigate({ ...back, ignoreBlocker: true })
+  }
+
   return (
-    <ActForm
-      action="Test and save"
-      label="Bucket"
-      unsaved={Object.keys(edits).length > 0}
-      cancel={() => void navigate(back)}
-      onSubmit={async (guard) => {
-        const body = bodyOf(draft, plan && stored)
-        const called = plan ? draft.name : draft.name.trim()
-        if (!called) throw new FieldError('name', 'Enter a name.')
-        const record = { kind: 'schedule', under: `${auto}/config/`, name: called, isNew: !plan }
-        const response = await confirmIfShared(guard, (consent) =>
-          guard.save(record, (checked) => write(`${auto}/config/${called}`, { ...body, ...consent }, checked)),
-        )
-        const warnings = (response as Envelope<null> | null)?.warnings ?? [] // a response with warnings has no data
-        setEdits({})
-        void client.invalidateQueries({ queryKey: ['snapshots'] })
-        const moved = Object.keys(body).some((field) => field.startsWith('aws_') || field === 'path_prefix')
-        if (moved || warnings.length > 0) return setSaved({ name: called, warnings })
-        toast('Saved.')
-        await navigate({ ...back, ignoreBlocker: true })
-      }}
-    >
-      <BucketFields draft={draft} plan={plan} set={(changes) => setEdits((now) => ({ ...now, ...changes }))} />
+    <ActForm action="Test and save" label="Bucket" unsaved={dirty} cancel={() => void navigate(back)} onSubmit={submit}>
+      <BucketFields draft={draft} plan={plan} set={set} />
     </ActForm>
   )
 }

@@ -1,5 +1,4 @@
 import { duration, secondsOf } from '../../kit/durations'
-import { differing } from '../../kit/fields'
 import { FieldError } from '../../kit/wrong'
 import type { Plan } from './plans'
 import { defaultsOf, type Location, locationParameters, providerOf } from './providers'
@@ -99,7 +98,8 @@ function credentials(draft: Draft) {
   }
 }
 
-function parameters(draft: Draft) {
+/** The request's body. Throws FieldError. */
+export function parameters(draft: Draft) {
   if (!/^[1-9]\d*$/.test(draft.retain.trim())) throw new FieldError('retain', 'Enter a whole number, at least 1.')
   return {
     storage_type: 'aws-s3',
@@ -113,6 +113,3 @@ function parameters(draft: Draft) {
     aws_s3_ca_certificate: draft.ca,
   }
 }
-
-/** The request's body: everything for a new schedule, and only what differs from `stored` for an edit. Throws FieldError. */
-export const bodyOf = (draft: Draft, stored?: Draft) => (stored ? differing(parameters(draft), parameters(stored)) : parameters(draft))

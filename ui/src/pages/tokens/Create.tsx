@@ -1,4 +1,5 @@
 import { useState } from 'react'
+import { isPasted } from '../../api/auth'
 import { type Auth, write } from '../../api/client'
 import { useMay, useSession } from '../../api/queries'
 import { Badge, CheckField, Note, TextField } from '../../kit'
@@ -100,8 +101,8 @@ function ChildNote({ mayOrphan }: { mayOrphan: boolean }) {
   const state = useSession()
   if (state.kind === 'out') return null
 
-  const { path, expires, renewable } = state.who
-  const isFromLogin = !path.startsWith('auth/token/') // signing out revokes only such a token
+  const { expires, renewable } = state.who
+  const isFromLogin = !isPasted(state.who) // signing out revokes only such a token
   return (
     <Note kind={isFromLogin || expires ? 'warn' : 'info'}>
       <p>

@@ -10,7 +10,7 @@ import { pageSize } from './tokens'
 
 const top = 'sys/leases/lookup/'
 
-/** Leases as the tree of their ids: below the mount and path that they were lent at. */
+/** Leases as the tree of their ids: below the mount and path that issued them. */
 export function Leases() {
   const client = useQueryClient()
   const [at, setAt] = useState('')

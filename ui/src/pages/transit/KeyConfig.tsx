@@ -1,15 +1,15 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { writeIn } from '../../api/client'
 import { type Schema, withHints } from '../../api/schema'
-import { toast } from '../../kit'
+import { useFresh } from '../../kit/Fresh'
 import type { Guard } from '../../kit/guard'
-import { ActForm } from '../../kit/parts'
+import { ActForm, Loaded } from '../../kit/parts'
 import { current, Fields, type Values } from '../../kit/SchemaForm'
 import { Described } from '../../kit/Settings'
 import { useEdits } from '../../kit/useEdits'
 import { useCommands } from '../engines/commands'
 import { keyHints } from './hints'
-import type { Key } from './transit'
+import { type Key, key } from './transit'
 
 const first = ['auto_rotate_period', 'deletion_allowed', 'min_decryption_version', 'min_encryption_version']
 /** The server never turns these off again. */
@@ -26,10 +26,11 @@ function risks(values: Values, info: Key) {
 }
 
 export function KeyConfig({ mount, info }: { mount: string; info: Key }) {
+  const found = useFresh(key(mount, info.name))
   const command = useCommands(mount).write(`keys/${info.name}/config`, '…')
   return (
     <Described at={`/${mount}keys/{name}/config`} command={command}>
-      {(schema) => <Form mount={mount} info={info} schema={schema} />}
+      {(schema) => <Loaded of={found}>{(stored) => <Form mount={mount} info={stored} schema={schema} />}</Loaded>}
     </Described>
   )
 }
@@ -43,10 +44,12 @@ function Form({ mount, info, schema }: { mount: string; info: Key; schema: Schem
   const save = async (guard: Guard) => {
     const text = risks(form.props.values, info).join(' ')
     if (text) await guard.confirm({ title: `Change ${info.name}?`, text, action: 'Save' })
-    await writeIn('transit', mount, `keys/${info.name}/config`, form.changes())
-    await client.invalidateQueries({ queryKey: ['transit', mount] })
-    edits.reset()
-    toast('Saved.')
+    await form.save(guard, {
+      path: `${mount}keys/${info.name}`,
+      send: (changes) => writeIn('transit', mount, `keys/${info.name}/config`, changes),
+      refresh: () => client.invalidateQueries({ queryKey: ['transit', mount] }),
+      saved: 'Saved.',
+    })
   }
   return (
     <div className="card pad">

@@ -2,14 +2,16 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { write } from '../../../api/client'
 import { useMay } from '../../../api/queries'
-import { reread } from '../../../api/records'
 import { Button, Dialog, Loading, Table } from '../../../kit'
+import { Fresh } from '../../../kit/Fresh'
+import type { Guard } from '../../../kit/guard'
 import PolicyField from '../../../kit/PolicyField'
 import { ActForm, Card } from '../../../kit/parts'
-import { namesOf } from '../../../kit/policyNames'
+import { useEditor } from '../../../kit/useEdits'
 import type { Entity } from '../identity'
+import { identityShape } from '../RecordForm'
 import { HeldPolicy } from './HeldPolicy'
-import { applyEdit, externalLogins, mountName, type Person } from './person'
+import { externalLogins, mountName, type Person } from './person'
 import { usePolicies } from './usePolicies'
 
 export function Access({ person }: { person: Person }) {
@@ -46,29 +48,30 @@ export function Access({ person }: { person: Person }) {
       )}
       {isIncomplete && <p className="list-bar">This list is incomplete: a login or group could not be read.</p>}
       {external.length > 0 && <p className="list-bar small muted">Signing in with {external.join(' or ')} can add policies.</p>}
-      {isEditing && person.entity && <EditPolicies entity={person.entity} onClose={() => setEditing(false)} />}
+      {isEditing && person.entity && (
+        <Dialog title="Edit policies" onClose={() => setEditing(false)}>
+          <Fresh<Entity> path={`identity/entity/id/${person.entity.id}`}>
+            {(entity) => <EditPolicies entity={entity} onClose={() => setEditing(false)} />}
+          </Fresh>
+        </Dialog>
+      )}
     </Card>
   )
 }
 
 function EditPolicies({ entity, onClose }: { entity: Entity; onClose: () => void }) {
   const client = useQueryClient()
-  const [before] = useState(entity.policies ?? [])
-  const [text, setText] = useState(before.join('\n'))
+  const { bind, save } = useEditor(identityShape, entity)
+  const path = `identity/entity/id/${entity.id}` as const
 
-  async function save() {
-    const path = `identity/entity/id/${entity.id}` as const
-    const { current, checked } = await reread(path)
-    await write(path, { policies: applyEdit((current.policies ?? []) as string[], before, namesOf(text)) }, checked)
-    await client.invalidateQueries({ queryKey: ['identity'] })
+  async function submit(guard: Guard) {
+    await save(guard, { path, send: (changes, checked) => write(path, changes, checked), refresh: () => client.invalidateQueries({ queryKey: ['identity'] }) })
     onClose()
   }
 
   return (
-    <Dialog title="Edit policies" onClose={onClose}>
-      <ActForm action="Save" cancel={onClose} onSubmit={save}>
-        <PolicyField label="Policies" field="policies" hint="These apply at once, in addition to those of logins and groups." value={text} onChange={setText} />
-      </ActForm>
-    </Dialog>
+    <ActForm action="Save" cancel={onClose} onSubmit={submit}>
+      <PolicyField label="Policies" hint="These apply at once, in addition to those of logins and groups." {...bind('policies')} />
+    </ActForm>
   )
 }

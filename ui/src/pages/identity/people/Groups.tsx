@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useMay } from '../../../api/queries'
 import { Button, Dialog } from '../../../kit'
+import { Fresh } from '../../../kit/Fresh'
 import { ActForm, Card } from '../../../kit/parts'
 import { type Entity, named } from '../identity'
 import { Pick } from '../Pick'
@@ -47,11 +48,16 @@ export function Groups({ entity }: { entity: Entity }) {
           </span>
         ))}
       </p>
-      {isEditing && <EditGroups entity={entity} onClose={() => setEditing(false)} />}
+      {isEditing && (
+        <Dialog title="Edit groups" onClose={() => setEditing(false)}>
+          <Fresh<Entity> path={`identity/entity/id/${entity.id}`}>{(stored) => <EditGroups entity={stored} onClose={() => setEditing(false)} />}</Fresh>
+        </Dialog>
+      )}
     </Card>
   )
 }
 
+/** Membership is stored in each group, so this changes only the groups that the user added or removed. */
 function EditGroups({ entity, onClose }: { entity: Entity; onClose: () => void }) {
   const client = useQueryClient()
   const nameOf = useGroupName()
@@ -76,10 +82,8 @@ function EditGroups({ entity, onClose }: { entity: Entity; onClose: () => void }
   }
 
   return (
-    <Dialog title="Edit groups" onClose={onClose}>
-      <ActForm action="Save" cancel={onClose} onSubmit={save}>
-        <Pick label="Groups" of="group" value={chosen} onChange={setChosen} />
-      </ActForm>
-    </Dialog>
+    <ActForm action="Save" cancel={onClose} onSubmit={save}>
+      <Pick label="Groups" of="group" value={chosen} onChange={setChosen} />
+    </ActForm>
   )
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { MfaapiEnforcementInfo as Rule } from '../../../api/generated'
 import type { Identity } from '../../../api/session'
 import type { Entity } from '../identity'
-import { applyEdit, hasOnlyPasswords, hasPassword, isPerson, isSelf, ownsToken, withoutAlias } from './person'
+import { hasOnlyPasswords, hasPassword, isPerson, isSelf, ownsToken, withoutAlias } from './person'
 import { appliesTo, dependsOnGroups, isOwnRule } from './rules'
 
 const login = { name: 'Ada', mount_accessor: 'accessor', mount_path: 'auth/staff/', mount_type: 'userpass' }
@@ -43,10 +43,6 @@ test('a namesake in another namespace is somebody else', () => {
 test('users match aliases by mount, ignoring case', () => {
   const elsewhere = { ...login, mount_path: 'auth/other/' }
   expect(withoutAlias([{ ...login, name: 'ada' }, elsewhere], [login])).toEqual([elsewhere])
-})
-
-test('an edit keeps concurrent changes', () => {
-  expect(applyEdit(['dropped', 'theirs'], ['dropped', 'revoked'], ['revoked', 'mine'])).toEqual(['theirs', 'mine'])
 })
 
 test('an enforcement applies through any of its lists', () => {

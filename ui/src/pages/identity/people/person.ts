@@ -64,10 +64,3 @@ export function withoutAlias(users: Login[], aliases: Login[]) {
   const known = new Set(aliases.map(key))
   return users.filter((user) => !known.has(key(user)))
 }
-
-/** Applies an edit to a list that somebody else may have changed meanwhile. */
-export function applyEdit(current: string[], before: string[], after: string[]) {
-  const kept = current.filter((item) => after.includes(item) || !before.includes(item))
-  const added = after.filter((item) => !before.includes(item))
-  return [...new Set([...kept, ...added])]
-}

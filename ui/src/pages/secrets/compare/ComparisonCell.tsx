@@ -19,9 +19,7 @@ interface Props {
 export function ComparisonCell({ kv, row, cell, busy, onOffer }: Props) {
   const { key = '' } = row
   const { reading } = cell
-  // The dialog takes the value's type from the other columns.
-  const hasExample = row.cells.some((other) => other.state === 'found')
-  const isGap = isFillable(cell) && hasExample
+  const isGap = isFillable(cell)
   const needsValue = row.key !== undefined && (isGap || cell.sharedWith.length > 0)
 
   const apiPath = at.data(kv, reading.path)
@@ -66,7 +64,7 @@ function Status({ row, cell }: { row: Row; cell: Cell }) {
   if (cell.sharedWith.length > 0) return <Badge kind="warn">{`Shared with ${names(cell.sharedWith)}`}</Badge>
 
   if (cell.equalTo.length === row.cells.length - 1) return 'Same'
-  if (cell.equalTo.length > 0) return <Name>{`Same as ${names(cell.equalTo)}`}</Name>
+  if (cell.equalTo.length > 0) return <Name kind="sentence">{`Same as ${names(cell.equalTo)}`}</Name>
 
   const hasOtherValue = row.cells.some((other) => other !== cell && other.state === 'found')
   return hasOtherValue && !row.hasUnknown ? 'Own value' : 'Present'

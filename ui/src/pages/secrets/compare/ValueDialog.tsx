@@ -3,6 +3,8 @@ import { useState } from 'react'
 import { explain } from '../../../api/errors'
 import type { Confirmed } from '../../../api/permits'
 import { Confirm, Name, Note, Segments, Select, toast } from '../../../kit'
+import { confirmPadding } from '../../../kit/confirmPadding'
+import { useGuard } from '../../../kit/guard'
 import { Facts } from '../../../kit/parts'
 import { SecretArea } from '../../../kit/SecretArea'
 import { visible } from '../../../kit/visible'
@@ -37,6 +39,7 @@ const modes: { value: 'own' | 'copy'; label: string }[] = [
 export function ValueDialog({ offer, refresh, onClose }: Props) {
   const { row, cell, sources } = offer
   const client = useQueryClient()
+  const [guard, dialog] = useGuard()
   const dialogSignal = useUnmountSignal()
   const [target, setTarget] = useState(offer.target)
   const { kv, key, reading } = target
@@ -51,12 +54,14 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
   const mayGenerate = !examples.some(hasFormat)
 
   // A port that is a number in the other environments must not become a string here.
-  const isJson = row.cells.every((other) => other.state !== 'found' || typeof other.reading.data[key] !== 'string')
+  const isJson = examples.length > 0 && row.cells.every((other) => other.state !== 'found' || typeof other.reading.data[key] !== 'string')
   const [text, setText] = useState('')
   const value = text === '' ? undefined : decodeValue(text, isJson ? 'json' : 'plain')
 
   // Closing the dialog cancels the checks. A write that is in flight finishes, and reports in a toast.
   const run = async (confirmed: Confirmed) => {
+    if (!source) await confirmPadding(guard, [[key, value]])
+
     try {
       if (source) await copyValue(target, source.reading, dialogSignal(), confirmed)
       else await writeValue(target, value, dialogSignal(), confirmed)
@@ -117,6 +122,7 @@ export function ValueDialog({ offer, refresh, onClose }: Props) {
           </Note>
         )}
       </div>
+      {dialog}
     </Confirm>
   )
 }
@@ -126,7 +132,8 @@ function describeFormat(isJson: boolean, replaces: boolean) {
   return isJson ? `${whole} It must be JSON.` : whole
 }
 
-function describeEffect({ reading }: Target, replaces: boolean) {
+function describeEffect({ reading, key }: Target, replaces: boolean) {
   if (replaces) return 'This replaces only the stored value. Also change the password in the service that checks it, or logins will fail.'
-  return reading.state === 'missing' ? 'This creates the secret, with only this key.' : 'This adds the key, and replaces nothing.'
+  if (reading.state === 'missing') return 'This creates the secret, with only this key.'
+  return Object.hasOwn(reading.data, key) ? 'This replaces the empty value.' : 'This adds the key, and replaces nothing.'
 }

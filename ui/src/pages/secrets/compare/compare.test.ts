@@ -59,6 +59,12 @@ test.each(['""', '" \\n"', 'null'])('the value %s is a gap, and not a source', (
   expect(all.map((row) => row.cells.flatMap((cell) => sourcesFor(row, cell)).length)).toEqual([1, 0])
 })
 
+test('a setting that is empty everywhere, or a retired secret, is no gap', () => {
+  const empty = '{"password":"","proxy":""}'
+  const all = [...rows(found(empty), found(empty, 'prod')), ...rows(without('deleted'), without('missing'))]
+  expect(all.map((row) => row.hasGap)).toEqual([true, false, false])
+})
+
 test.each(['denied', 'failed'] as const)('a %s secret is not a gap, a match or a target', (state) => {
   const all = [...rows(found('{"k":1}'), without(state)), ...rows(without(state), without(state))]
   expect(all.map((row) => row.hasGap || row.cells.some((cell) => cell.equalTo.length > 0))).toEqual([false, false])

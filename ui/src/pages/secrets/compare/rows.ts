@@ -60,12 +60,14 @@ function rowOf(secret: SecretSet, columns: string[], key?: string): Row {
   // A secret that no column can read any more was retired, and leaves no gap.
   const isInUse = secret.readings.some((reading) => reading.state === 'found')
   const hasDeleted = cells.some((cell) => cell.state === 'deleted' || cell.state === 'destroyed')
+  // Neither does a setting that is empty everywhere, unless it should be a password.
+  const isUnused = cells.every((cell) => cell.state === 'empty') && passwordsIn(secret.name, key ?? '', 'a value').length === 0
   return {
     id: JSON.stringify([secret.name, key]),
     secret: secret.name,
     key,
     cells,
-    hasGap: cells.some(isFillable) || (isInUse && hasDeleted),
+    hasGap: isInUse && !isUnused && (hasDeleted || cells.some(isFillable)),
     sharesPassword: cells.some((cell) => cell.sharedWith.length > 0),
     hasUnknown: cells.some((cell) => cell.state !== 'found' && !isFillable(cell)),
   }
