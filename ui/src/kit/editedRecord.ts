@@ -45,6 +45,8 @@ export const pick = (from: object, like: object): Fields => Object.fromEntries(O
 
 const labelOf = <S, V>(shape: Shape<S, V>, field: string) => shape.label?.(field) ?? words(field)
 
+export const isWriteOnly = (field: string) => isSecret(field) || isPrivateKey(field) || field.endsWith('secret_access_key')
+
 const isBlank = (value: unknown) => typeof value === 'string' && value.trim() === ''
 
 /** The edited fields as requests: before and after the edits, and as they are stored. */
@@ -92,8 +94,6 @@ export async function describeEmptied<S, V>(shape: Shape<S, V>, edits: Edits, re
 
 /** A password cannot be read, so emptying its field does not take back a save that got no response. */
 export function describeUnconfirmed<S, V>(shape: Shape<S, V>, { unconfirmed }: Edits, written: Fields) {
-  const secrets = unconfirmed
-    .flatMap((write) => Object.keys(write.changes))
-    .filter((field) => isSecret(field) || isPrivateKey(field) || field.endsWith('secret_access_key'))
+  const secrets = unconfirmed.flatMap((write) => Object.keys(write.changes)).filter(isWriteOnly)
   return [...new Set(secrets)].filter((field) => !written[field]).map((field) => `Your earlier save may have changed “${labelOf(shape, field)}”.`)
 }

@@ -3,7 +3,7 @@ import type { Formed } from '../api/answers'
 import { ApiError, explain } from '../api/errors'
 import type { Fields } from '../api/records'
 import type { Schema } from '../api/schema'
-import { describeEmptied, describeUnconfirmed, type Edits, pick, prepareWrite, type Shape, type Target } from './editedRecord'
+import { describeEmptied, describeUnconfirmed, type Edits, isWriteOnly, pick, prepareWrite, type Shape, type Target } from './editedRecord'
 import { differing, initial, toBody, type Values } from './fields'
 import type { Guard } from './guard'
 import { toast } from './toast'
@@ -33,7 +33,8 @@ function bindEdits<S, V extends object>(edits: Edits, setEdits: (update: (edits:
   const forgetSubmitted = () =>
     setEdits((latest) => {
       const after = differing(latest.after, edits.after)
-      return { ...none, before: pick({ ...latest.before, ...edits.after }, after), after }
+      const readable = Object.entries(edits.after).filter(([field]) => !isWriteOnly(field))
+      return { ...none, before: pick({ ...latest.before, ...Object.fromEntries(readable) }, after), after }
     })
 
   async function save<T>(guard: Guard, target: Target<T>): Promise<T | undefined> {

@@ -199,6 +199,19 @@ export async function takenBack() {
   const [request] = await Promise.all([page.waitForRequest(isWrite), submit(password)])
   equal(request.postDataJSON(), {}, 'the second save')
   await page.getByText('Your earlier save may have changed').waitFor()
+
+  // What is typed during a save is the next edit.
+  await password.fill('first')
+  await page.route('**/v1/auth/back/config', async (route) => {
+    if (isWrite(route.request())) await password.fill('second')
+    await route.fallback()
+  })
+  await written(page, () => submit(password))
+  await settled(page)
+  await page.unrouteAll()
+  const [next] = await Promise.all([page.waitForRequest(isWrite), submit(password)])
+  equal(next.postDataJSON(), { bindpass: 'second' }, 'the next save')
+  await settled(page)
   await api('DELETE', 'sys/auth/back')
 
   const path = 'sys/policies/password/back'

@@ -9,6 +9,7 @@ import { Note, PageHead } from '../../kit'
 import { useFresh } from '../../kit/Fresh'
 import type { Guard } from '../../kit/guard'
 import { ActForm, Loaded, Trail } from '../../kit/parts'
+import { words } from '../../kit/text'
 import { type Shape, useEditor } from '../../kit/useEdits'
 import { FieldError } from '../../kit/wrong'
 import { BucketFields } from './BucketFields'
@@ -79,6 +80,7 @@ function Form({ name = '', plan }: { name?: string; plan?: Plan }) {
   const shape: Shape<Plan | undefined, Draft> = {
     values: (stored) => draftOf(name, stored),
     body: (values) => parameters({ ...draftOf(name, plan), ...values }),
+    label: (field) => words(field.replace(/^aws_(s3_)?/, '')),
   }
   const { values: draft, dirty, set, save } = useEditor(shape, plan)
   if (saved) return <KeepOutside {...saved} />
