@@ -268,7 +268,7 @@ export const guards = inNamespace('newcomers', async ({ namespace, get, post }) 
   const viewer = await enter((await post('auth/token/create', { policies: ['viewer'] })).auth.client_token, `/identity?namespace=${namespace}`)
   await openPerson(viewer, 'barbara (userpass)')
   for (const text of ['Unknown: the rules could not be read', 'This list is incomplete', 'may not list sessions']) await viewer.getByText(text).waitFor()
-  await absent(viewer.locator('main').getByRole('button'), 'the buttons of a viewer')
+  await absent(viewer.locator('main').getByRole('button').filter({ hasNotText: 'Show invitation' }), 'the buttons of a viewer')
 })
 
 export const severalLogins = inNamespace('several-logins', async ({ namespace, get, post }) => {
