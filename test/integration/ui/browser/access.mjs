@@ -415,7 +415,7 @@ export async function accessMarkup() {
   await page.getByRole('link', { name: evil }).click()
   await page.getByRole('heading', { name: evil, level: 1 }).waitFor()
   await page.getByRole('tab', { name: 'Settings' }).click()
-  await expect(page.getByLabel('Metadata'), 'the metadata').toHaveValue(`${evil}=${evil}`)
+  await expect(page.getByLabel('Metadata'), 'the metadata').toHaveValue(`${JSON.stringify(evil)}=${evil}`) // the key has a “=”
   await page.getByRole('link', { name: 'Auth methods' }).click()
   await page.getByRole('cell', { name: evil }).waitFor()
   await page.getByRole('link', { name: 'token/' }).click()
