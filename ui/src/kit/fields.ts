@@ -79,7 +79,7 @@ export function toBody(schema: Schema, values: Values, had: Record<string, unkno
       if (!/^-?\d+$/.test(text.trim())) throw new FieldError(name, `${p.title ?? words(name)} must be a whole number.`)
       body[name] = Number(text)
     } else if (p.format === 'duration' && !text.trim()) {
-      body[name] = '0' // the same as empty, except to a mount, which keeps its TTL for that
+      body[name] = '0' // a mount ignores an empty TTL, and other routes read it as 0
     } else body[name] = text
   }
   return body as unknown as Formed

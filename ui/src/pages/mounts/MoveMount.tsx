@@ -46,7 +46,7 @@ export default function MoveMount({ under = '', path, mount, onClose }: Props) {
     })
     const { data, warnings } = await write('sys/remount', { from, to }, confirmed)
 
-    // Whatever is cached may name the old path.
+    // Cached responses may contain the old path.
     await client.invalidateQueries({ refetchType: 'none' })
     await mountsChanged(client)
     setMigration({ id: data.migration_id, from, to, warnings })

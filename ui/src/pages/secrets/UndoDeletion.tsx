@@ -11,7 +11,7 @@ import { namePaths } from './PathList'
 import { useUnmountSignal } from './useUnmountSignal'
 import './undoDeletion.css'
 
-/** What one "Delete current versions" deleted. The server does not record which deletions belong together. */
+/** The versions that one folder deletion removed. The server does not record which deletions belong together. */
 interface Undoable {
   count: Count
   time: number

@@ -106,7 +106,7 @@ function ChildNote({ mayOrphan }: { mayOrphan: boolean }) {
   return (
     <Note kind={isFromLogin || expires ? 'warn' : 'info'}>
       <p>
-        The new token is a child of yours. Whatever its TTL, it is revoked{' '}
+        The new token is a child of yours. Even if its TTL is longer, it is revoked{' '}
         {isFromLogin ? 'when you sign out or your session expires' : 'when your token expires or is revoked'}.
         {expires && (
           <>
